@@ -4,7 +4,7 @@ import type { Autoscaling } from "../../frameworks/services/definitions/types.ts
 import { omitUndefined } from "../../frameworks/shared/tasks/omit-undefined.ts";
 import { RejectedError } from "../client/http.ts";
 import { parseSeconds } from "./health-flags.ts";
-import { type Setting, wholeNumber } from "./settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "./settings.ts";
 
 const parseCount = wholeNumber(1, 1_000_000);
 
@@ -32,13 +32,7 @@ export const autoscalingSettings = [
   },
 ] as const satisfies readonly Setting[];
 
-export interface AutoscalingFlags {
-  readonly minInstances?: number;
-  readonly maxInstances?: number;
-  readonly cpuTarget?: number;
-  readonly memTarget?: number;
-  readonly stabilizationWindow?: number;
-}
+export type AutoscalingFlags = FlagsOf<typeof autoscalingSettings>;
 
 /** Undefined without any of the flags. @throws RejectedError if a required flag is missing */
 export function toAutoscaling(flags: AutoscalingFlags, current?: Autoscaling): Autoscaling | undefined {

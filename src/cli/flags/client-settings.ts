@@ -3,11 +3,14 @@
 import { DEFAULT_PORTS } from "../../kernel/address.ts";
 import { mastersSetting, parseClientAddress } from "./common-settings.ts";
 import type { NamespaceFlags } from "./namespace-scope.ts";
-import { type Setting, wholeNumber } from "./settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "./settings.ts";
 
-export const jsonSetting: Setting = { flags: "--json", description: "print the result as JSON" };
+export const jsonSetting = {
+  flags: "--json",
+  description: "print the result as JSON",
+} as const satisfies Setting;
 
-export const operatorSettings: readonly Setting[] = [
+export const operatorSettings = [
   mastersSetting,
   jsonSetting,
   {
@@ -16,15 +19,14 @@ export const operatorSettings: readonly Setting[] = [
     default: 10,
     parse: wholeNumber(1, 1_000_000),
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface OperatorFlags {
-  readonly master: readonly string[];
-  readonly json?: boolean;
-  readonly timeout: number;
-}
+/** For a command that has no JSON output. */
+export const plainSettings = operatorSettings.filter((each) => each !== jsonSetting);
 
-export const servicesSetting: Setting = {
+export type OperatorFlags = FlagsOf<typeof operatorSettings>;
+
+export const servicesSetting = {
   flags: "--services <host:port>",
   description:
     "address of the services API (default port 8080; tepui setup uses 5059); separate several with commas",
@@ -32,9 +34,9 @@ export const servicesSetting: Setting = {
   separator: ",",
   allowsHttps: true,
   parse: (text) => parseClientAddress(text, DEFAULT_PORTS.services),
-};
+} as const satisfies Setting;
 
-export const serviceSettings: readonly Setting[] = [servicesSetting, mastersSetting];
+export const serviceSettings = [servicesSetting, mastersSetting] as const satisfies readonly Setting[];
 
 export interface ServiceFlags extends NamespaceFlags {
   readonly services?: readonly string[];

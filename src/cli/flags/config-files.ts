@@ -6,16 +6,14 @@ import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 import { toFilePath } from "../../host/config/text-files.ts";
 import { readContent } from "../../host/definitions/config-files.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { repeatable } from "./settings.ts";
 
 export const configFileSetting = {
   flags: "--config-file <file:path>",
   description:
     "put a local file into the container, read-only, as nginx.conf:/etc/nginx/nginx.conf; append a mode such as :0555; repeatable",
-  parse: (text: string, previous: unknown): readonly ConfigFile[] => [
-    ...(Array.isArray(previous) ? previous : []),
-    parseConfigFile(text),
-  ],
-};
+  parse: repeatable(parseConfigFile),
+} as const;
 
 function parseConfigFile(text: string): ConfigFile {
   const [file = "", containerPath = "", mode, ...others] = text.split(":").map((part) => part.trim());

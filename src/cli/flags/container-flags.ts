@@ -6,28 +6,28 @@ import { parameterVolume, type VolumeRequest, validateVolumeName } from "../../c
 import type { ContainerInfo, Parameter } from "../../contract/types.ts";
 import type { TerminalWindow } from "../../frameworks/sdk/agent/process-io.ts";
 import type { TaskRequest } from "../../frameworks/sdk/index.ts";
-import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 import { expectedOptionValue, volumesFromOptions } from "../../host/containers/docker-options.ts";
 import { BYTES_PER_MB, parseBytes, parseMegabytes } from "../../kernel/text/sizes.ts";
 import { configFileSetting } from "./config-files.ts";
-import { type GpuFlags, gpuSettings } from "./gpu-flags.ts";
-import { type PoolFlag, poolSetting } from "./pool-flags.ts";
-import type { Setting } from "./settings.ts";
+import { gpuSettings } from "./gpu-flags.ts";
+import { poolSetting } from "./pool-flags.ts";
+import { longName } from "./setting-values.ts";
+import { type FlagsOf, repeatable, type Setting } from "./settings.ts";
 
-export const envSetting: Setting = {
+export const envSetting = {
   flags: "-e, --env <variable>",
   description: "set an environment variable as NAME=value, or NAME to copy its local value; repeatable",
-  parse: (text, previous) => [...previousValues(previous), variable(text)],
-};
+  parse: repeatable(variable),
+} as const satisfies Setting;
 
-export const containerSettings: readonly Setting[] = [
+export const containerSettings = [
   ...gpuSettings,
   poolSetting,
   {
     flags: "-v, --volume <mount>",
     description:
       "mount a named volume as NAME:/container/path, or an agent path as /host/path:/container/path; append :ro for read-only; repeatable",
-    parse: addVolume,
+    parse: repeatable(parseVolume),
   },
   {
     flags: "--volume-driver <driver>",
@@ -37,73 +37,35 @@ export const containerSettings: readonly Setting[] = [
   configFileSetting,
   envSetting,
   {
-    ...parameterSetting("hostname", "--hostname <name>", "hostname of the container"),
+    ...parameterSetting("--hostname <name>", "hostname of the container"),
     variable: "TEPUI_CONTAINER_HOSTNAME",
   },
   { flags: "--pull", description: "check the registry for a newer image, even if the agent has this tag" },
-  parameterSetting("workdir", "-w, --workdir <path>", "working directory in the container"),
+  parameterSetting("-w, --workdir <path>", "working directory in the container"),
+  parameterSetting("--entrypoint <program>", "program to run; the command becomes its arguments"),
   parameterSetting(
-    "entrypoint",
-    "--entrypoint <program>",
-    "program to run; the command becomes its arguments",
-  ),
-  parameterSetting(
-    "stop-signal",
     "--stop-signal <signal>",
     "signal that stops the container, instead of the image's STOPSIGNAL",
   ),
-  parameterSetting(
-    "shm-size",
-    "--shm-size <size>",
-    "size of /dev/shm, such as 2G, instead of the memory limit",
-  ),
+  parameterSetting("--shm-size <size>", "size of /dev/shm, such as 2G, instead of the memory limit"),
   repeatableSetting(
-    "ulimit",
     "--ulimit <limit>",
     "set a resource limit as NAME=SOFT[:HARD], such as memlock=-1 for unlimited",
   ),
-  repeatableSetting("cap-add", "--cap-add <capability>", "add a Linux capability"),
-  repeatableSetting("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
-  repeatableSetting(
-    "security-opt",
-    "--security-opt <option>",
-    "set a security option, such as seccomp=user-namespaces",
-  ),
-  repeatableSetting("device", "--device <device>", "expose a host device to the container"),
-  repeatableSetting(
-    "log-opt",
-    "--log-opt <option>",
-    "limit the retained output with max-size=10m or max-file=5",
-  ),
+  repeatableSetting("--cap-add <capability>", "add a Linux capability"),
+  repeatableSetting("--cap-drop <capability>", "drop a Linux capability"),
+  repeatableSetting("--security-opt <option>", "set a security option, such as seccomp=user-namespaces"),
+  repeatableSetting("--device <device>", "expose a host device to the container"),
+  repeatableSetting("--log-opt <option>", "limit the retained output with max-size=10m or max-file=5"),
   { flags: "--privileged", description: "give the container full privileges on the host" },
   {
     flags: "--memory-limit <size>",
     description: 'hard memory limit, such as "512m" or "2g"; may be higher than --mem',
     parse: parseMemoryLimit,
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface ContainerFlags extends GpuFlags, PoolFlag {
-  readonly image?: string;
-  readonly volume?: readonly string[];
-  readonly volumeDriver?: "local" | "rbd";
-  readonly configFile?: readonly ConfigFile[];
-  readonly env?: readonly string[];
-  readonly hostname?: string;
-  readonly workdir?: string;
-  readonly entrypoint?: string;
-  readonly pull?: boolean;
-  readonly stopSignal?: string;
-  readonly shmSize?: string;
-  readonly ulimit?: readonly string[];
-  readonly capAdd?: readonly string[];
-  readonly capDrop?: readonly string[];
-  readonly securityOpt?: readonly string[];
-  readonly device?: readonly string[];
-  readonly logOpt?: readonly string[];
-  readonly privileged?: boolean;
-  readonly memoryLimit?: number;
-}
+export type ContainerFlags = FlagsOf<typeof containerSettings> & { readonly image?: string };
 
 /** Returns an error message if a container-only flag is used without an image, otherwise null. */
 export function validateContainerFlags(flags: ContainerFlags): string | null {
@@ -178,29 +140,29 @@ export function parseVolumeDriver(text: string): "local" | "rbd" {
 }
 
 /** As in Docker, a source that does not start with a slash is the name of a volume. */
-export function addVolume(text: string, previous: unknown): readonly unknown[] {
+export function parseVolume(text: string): string {
   const named = parameterVolume({ key: "volume", value: text });
   const error = named === null ? null : validateVolumeName(named.name);
   if (error !== null) throw new InvalidArgumentError(`${error}.`);
-  return [...previousValues(previous), named === null ? parseParameter("volume", text) : text.trim()];
+  return named === null ? parseParameter("volume", text) : text.trim();
 }
 
 /** The parameters that require an image. */
 function toDockerParameters(flags: ContainerFlags): readonly Parameter[] {
-  const byKey: readonly (readonly [key: string, values: readonly (string | undefined)[] | undefined])[] = [
-    ["workdir", [flags.workdir]],
-    ["entrypoint", [flags.entrypoint]],
-    ["stop-signal", [flags.stopSignal]],
-    ["shm-size", [flags.shmSize]],
-    ["ulimit", flags.ulimit],
-    ["cap-add", flags.capAdd],
-    ["cap-drop", flags.capDrop],
-    ["security-opt", flags.securityOpt],
-    ["device", flags.device],
-    ["log-opt", flags.logOpt],
-  ];
-  return byKey.flatMap(([key, values = []]) =>
-    values.flatMap((value) => (value === undefined ? [] : [{ key, value }])),
+  const byKey = {
+    workdir: flags.workdir,
+    entrypoint: flags.entrypoint,
+    "stop-signal": flags.stopSignal,
+    "shm-size": flags.shmSize,
+    ulimit: flags.ulimit,
+    "cap-add": flags.capAdd,
+    "cap-drop": flags.capDrop,
+    "security-opt": flags.securityOpt,
+    device: flags.device,
+    "log-opt": flags.logOpt,
+  };
+  return Object.entries(byKey).flatMap(([key, values = []]) =>
+    [values].flat().map((value) => ({ key, value })),
   );
 }
 
@@ -209,17 +171,15 @@ function splitVariable(variable: string): readonly [name: string, value: string]
   return [name, variable.slice(name.length + 1)];
 }
 
-function parameterSetting(key: string, flags: string, description: string): Setting {
-  return { flags, description, parse: (text) => parseParameter(key, text) };
+/** The flag has the name of its Docker parameter. */
+function parameterSetting<Flags extends string>(flags: Flags, description: string) {
+  const key = longName({ flags, description });
+  return { flags, description, parse: (text: string) => parseParameter(key, text) };
 }
 
-function repeatableSetting(key: string, flags: string, description: string): Setting {
-  const parse = (text: string, previous: unknown) => [...previousValues(previous), parseParameter(key, text)];
-  return { flags, description: `${description}; repeatable`, parse };
-}
-
-function previousValues(previous: unknown): readonly unknown[] {
-  return Array.isArray(previous) ? previous : [];
+function repeatableSetting<Flags extends string>(flags: Flags, description: string) {
+  const setting = parameterSetting(flags, `${description}; repeatable`);
+  return { ...setting, parse: repeatable(setting.parse) };
 }
 
 /** Validates the value with the agent's own rules. */

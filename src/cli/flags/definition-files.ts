@@ -1,19 +1,18 @@
 // The files of the `apply` commands, which are arguments or follow `-f`, as with kubectl.
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { VariableValues } from "../../host/definitions/variables.ts";
-import type { Setting } from "./settings.ts";
+import { repeatable, type Setting } from "./settings.ts";
 
-export const dropVolumesSetting: Setting = {
+export const dropVolumesSetting = {
   flags: "--drop-volumes",
   description: "unmount the volumes that the new definition omits, and retain their data",
-};
+} as const satisfies Setting;
 
 /** The action's first argument has all files. `--file` is not a setting, so that no variable can add a file. */
 export function withFiles(command: Command): Command {
-  const append = (file: string, files: readonly string[] = []) => [...files, file];
   return command
     .argument("[file...]", "a JSON or YAML file, or - for standard input")
-    .option("-f, --file <file>", "the same as the argument; can be repeated", append)
+    .option("-f, --file <file>", "the same as the argument; can be repeated", repeatable(String))
     .addOption(setOption())
     .hook("preAction", () => {
       const files = [...(command.getOptionValue("file") ?? []), ...command.processedArgs[0]];

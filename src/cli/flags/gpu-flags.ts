@@ -4,7 +4,7 @@ import { gpuDefaults } from "../../kernel/agents/gpu-defaults.ts";
 import { GPU_TYPE_ATTRIBUTE, gpuTypePattern, parseGpuType } from "../../kernel/agents/gpu-type.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { printNotice } from "../output/terminal.ts";
-import { type Setting, wholeNumber } from "./settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "./settings.ts";
 
 const GPUS_MAX = 65_535;
 
@@ -21,10 +21,7 @@ export const gpuSettings = [
   },
 ] as const satisfies readonly Setting[];
 
-export interface GpuFlags {
-  readonly gpus?: number;
-  readonly gpuType?: string;
-}
+export type GpuFlags = FlagsOf<typeof gpuSettings>;
 
 /** Tells the user the size of a task with GPUs, unless neither its CPUs nor its memory are at the default. */
 export function reportGpuDefaults(

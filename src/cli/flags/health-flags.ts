@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { TaskRequest, TaskStatus } from "../../frameworks/sdk/index.ts";
 import { parseDurationMs } from "../../kernel/parse-duration.ts";
 import { type Setting, toOption, wholeNumber } from "./setting-values.ts";
+import type { FlagsOf } from "./settings.ts";
 
 const MS_PER_SECOND = 1_000;
 const RETRIES_MAX = 1_000_000;
@@ -11,7 +12,7 @@ const INTERVAL_SECONDS = 30;
 const TIMEOUT_SECONDS = 30;
 const RETRIES = 3;
 
-export const healthSettings: readonly Setting[] = [
+export const healthSettings = [
   {
     flags: "--health-cmd <command>",
     description: "shell command to run in the task's container; exit code 0 means healthy",
@@ -43,16 +44,10 @@ export const healthSettings: readonly Setting[] = [
     defaultText: "0s",
     parse: parseSeconds,
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface HealthFlags {
-  readonly healthCmd?: string;
-  /** This and the other durations are in seconds. */
-  readonly healthInterval: number;
-  readonly healthRetries: number;
-  readonly healthTimeout: number;
-  readonly healthStartPeriod: number;
-}
+/** The durations are in seconds. */
+export type HealthFlags = FlagsOf<typeof healthSettings>;
 
 /** Parses a duration into seconds. A number without a unit means seconds. */
 export function parseSeconds(text: string): number {

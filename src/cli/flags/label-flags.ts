@@ -2,25 +2,21 @@
 import { InvalidArgumentError } from "commander";
 import { unknownLabels } from "../../contract/labels.ts";
 import { printNotice } from "../output/terminal.ts";
-import type { Setting } from "./settings.ts";
+import { repeatable, type Setting } from "./settings.ts";
 
 export type Pair = readonly [string, string];
 type Labels = Readonly<Record<string, string>>;
 
-export interface LabelFlags {
-  readonly label?: readonly Pair[];
-}
-
-export const labelSetting: Setting = {
+export const labelSetting = {
   flags: "--label <name=value>",
   description: "set a label; repeatable",
-  parse: (text, previous) => addPair(text, Array.isArray(previous) ? previous : []),
-};
+  parse: repeatable(parsePair),
+} as const satisfies Setting;
 
-export function addPair(text: string, pairs: readonly Pair[] = []): readonly Pair[] {
+export function parsePair(text: string): Pair {
   const at = text.indexOf("=");
   if (at < 1) throw new InvalidArgumentError("Expected NAME=VALUE.");
-  return [...pairs, [text.slice(0, at), text.slice(at + 1)]];
+  return [text.slice(0, at), text.slice(at + 1)];
 }
 
 export function warnOfUnknownLabels(name: string, labels: Labels | undefined, stored?: Labels): void {

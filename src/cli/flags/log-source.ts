@@ -10,13 +10,16 @@ export interface SourceFlags {
 
 const SOURCES = "the data directory of a running or stopped master, an export, a backup or a support bundle";
 
-export const logSetting: Setting = { flags: "--log <source>", description: `log to read: ${SOURCES}` };
+export const logSetting = {
+  flags: "--log <source>",
+  description: `log to read: ${SOURCES}`,
+} as const satisfies Setting;
 
-export const atSetting: Setting = {
+export const atSetting = {
   flags: "--at <position>",
   description: `use the state at this log position: ${POSITION_FORMATS}`,
   parse: parseLogPosition,
-};
+} as const satisfies Setting;
 
 /** For a command that always reads a log. Its first argument is the source, with or without `--log` before it. */
 export function withSourceArgument(command: Command): Command {

@@ -1,12 +1,12 @@
 // The `-p` and `--network` flags of `tepui run`, modeled on Docker's.
 import { InvalidArgumentError } from "commander";
 import { hostAddressLabel } from "../../contract/host-address-label.ts";
-import type { Offer, PublishedPort, TaskRequest, TaskStatus } from "../../frameworks/sdk/index.ts";
+import type { Offer, PublishedPort, TaskStatus } from "../../frameworks/sdk/index.ts";
 import { formatAddress, ipVersionOf, parseHost } from "../../kernel/address.ts";
 import { printNotice } from "../output/terminal.ts";
-import type { Setting } from "./settings.ts";
+import type { FlagsOf, Setting } from "./settings.ts";
 
-export const portSettings: readonly Setting[] = [
+export const portSettings = [
   {
     flags: "-p, --publish <port>",
     description:
@@ -21,12 +21,9 @@ export const portSettings: readonly Setting[] = [
     defaultText: "bridge with --image or -p, or else host",
     parse: parseNetwork,
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface PortFlags {
-  readonly publish?: readonly PublishedPort[];
-  readonly network?: string;
-}
+export type PortFlags = FlagsOf<typeof portSettings>;
 
 /** The last `--network` wins, but Docker's users expect to join all of them. */
 export function parseNetwork(text: string, previous: unknown): string {
@@ -43,7 +40,8 @@ export function parseNetwork(text: string, previous: unknown): string {
 function parsePort(text: string): PublishedPort {
   const match = /^(?:(?:(\[.+\]|[^:]*):)?(\d*):)?(\d+)(?:\/(\w+))?$/.exec(text.trim());
   const [, address = "", host = "", container = "", protocol = "tcp"] = match ?? [];
-  const [containerPort, hostPort] = [Number(container), host === "" ? undefined : Number(host)];
+  const containerPort = Number(container);
+  const hostPort = host === "" ? undefined : Number(host);
   const protocolName = protocol.toLowerCase();
   const isValid = [containerPort, hostPort ?? 1].every((port) => port >= 1 && port <= 65_535);
   if (
@@ -67,13 +65,6 @@ function parseAddress(text: string): string {
   const host = parseHost(text);
   if (host.ok && ipVersionOf(host.value) !== null) return host.value;
   throw new InvalidArgumentError(`"${text}" is not an IP address.`);
-}
-
-export function toPortFields({ publish, network }: PortFlags): Pick<TaskRequest, "ports" | "network"> {
-  return {
-    ...(publish === undefined ? {} : { ports: publish }),
-    ...(network === undefined ? {} : { network }),
-  };
 }
 
 /** Formats the requested host ports as a suffix for a resource string. */

@@ -2,15 +2,14 @@
 import { InvalidArgumentError } from "commander";
 import { parseResources } from "../../allocator/resources/text.ts";
 import { findResourceMistake } from "../../host/config/resource-names.ts";
+import { argumentOf } from "./common-settings.ts";
 
 /** Keyed by resource name. `mem` and `disk` are in MB. */
 export type Amounts = Readonly<Record<string, number>>;
 
 /** @throws InvalidArgumentError */
 export function parseAmounts(text: string): Amounts {
-  const resources = parseResources(text);
-  if (!resources.ok) throw new InvalidArgumentError(`${resources.error}.`);
-  const amounts = resources.value.map(({ name, meta, value }) => {
+  const amounts = argumentOf(parseResources(text)).map(({ name, meta, value }) => {
     if (value.kind !== "scalar") throw new InvalidArgumentError(`${name} must be a number.`);
     const typo = findResourceMistake({ name, type: "SCALAR" });
     if (typo !== null) throw new InvalidArgumentError(`${typo}.`.replace("?.", "?"));
@@ -23,9 +22,7 @@ export function parseAmounts(text: string): Amounts {
 
 /** Validates a task's resource requirements and returns the text unchanged. @throws InvalidArgumentError */
 export function parseRequirements(text: string): string {
-  const resources = parseResources(text);
-  if (!resources.ok) throw new InvalidArgumentError(`${resources.error}.`);
-  for (const { name, value } of resources.value) {
+  for (const { name, value } of argumentOf(parseResources(text))) {
     const typo = value.kind === "scalar" ? findResourceMistake({ name, type: "SCALAR" }) : null;
     if (typo !== null) throw new InvalidArgumentError(typo);
   }

@@ -128,6 +128,14 @@ export function validated(text: string, read: (text: string) => unknown): string
   return text;
 }
 
+/** Creates a parser for a flag that can be repeated, and whose value may contain any separator. */
+export function repeatable<Value>(parse: (text: string) => Value) {
+  return (text: string, previous: unknown): readonly Value[] => [
+    ...(Array.isArray(previous) ? previous : []),
+    parse(text),
+  ];
+}
+
 /** Creates a parser for an integer in an inclusive range. */
 export function wholeNumber(low: number, high: number): (text: string) => number {
   return (text) => {

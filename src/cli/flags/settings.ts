@@ -6,7 +6,8 @@ import { resolveFileValue } from "./file-values.ts";
 import { parseBoolean, type Setting, SettingOption, toNegatedOption, toOption } from "./setting-values.ts";
 import { readSettingsFile } from "./settings-file.ts";
 
-export { positiveNumber, type Setting, validated, wholeNumber } from "./setting-values.ts";
+export type { FlagsOf } from "./flags-of.ts";
+export { positiveNumber, repeatable, type Setting, validated, wholeNumber } from "./setting-values.ts";
 
 /**
  * Adds the settings and `--config`, and a hook that reads the environment and files before the command runs.
@@ -60,8 +61,11 @@ function readBooleanVariables(command: Command, settings: readonly Setting[]): v
     const name = option.attributeName();
     if (!option.isBoolean() || command.getOptionValueSource(name) !== "env") continue;
     const text = process.env[option.envVar ?? ""] ?? "";
-    const isOn = parseOrExit(command, `${option.envVar} "${text}"`, () => parseBoolean(text));
-    command.setOptionValueWithSource(name, isOn, "env");
+    try {
+      command.setOptionValueWithSource(name, parseBoolean(text), "env");
+    } catch (error) {
+      command.error(`error: ${option.envVar} "${text}": ${errorMessage(error)}`);
+    }
   }
 }
 
@@ -112,12 +116,4 @@ function removeHttpsSchemes(command: Command, settings: readonly Setting[]): voi
 
 export function withoutHttps(address: string): string {
   return address.replace(/^\s*https:\/\//i, "");
-}
-
-function parseOrExit<Value>(command: Command, source: string, read: () => Value): Value {
-  try {
-    return read();
-  } catch (error) {
-    return command.error(`error: ${source}: ${errorMessage(error)}`);
-  }
 }

@@ -3,14 +3,11 @@ import { InvalidArgumentError } from "commander";
 import { TIME_LIMIT_SECONDS_MAX } from "../../access/limits.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import { parseSeconds } from "./health-flags.ts";
-import type { Setting } from "./settings.ts";
+import type { FlagsOf, Setting } from "./settings.ts";
 
-export interface NamespaceTimeFlags {
-  readonly defaultTimeLimit?: number | "none";
-  readonly maxTimeLimit?: number | "none";
-}
+export type NamespaceTimeFlags = FlagsOf<typeof namespaceTimeSettings>;
 
-export const namespaceTimeSettings: readonly Setting[] = [
+export const namespaceTimeSettings = [
   {
     flags: "--default-time-limit <time>",
     description: "time limit of the batch tasks that set none, such as 4h; with none, they get the maximum",
@@ -21,7 +18,7 @@ export const namespaceTimeSettings: readonly Setting[] = [
     description: "longest time limit of a batch task, such as 3d, or none",
     parse: parseTimeLimitOrNone,
   },
-];
+] as const satisfies readonly Setting[];
 
 /** Returns whole seconds. */
 export function parseTimeLimit(text: string): number {

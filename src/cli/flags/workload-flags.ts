@@ -9,7 +9,7 @@ import { megabytes } from "./sizes.ts";
 const SIZE_DEFAULT = { cpus: 0.1, mem: 128 };
 
 /** `--cpus` and `--mem`. They have no `default`, because it depends on `--gpus`. */
-export function sizeSettings(unit: "task" | "instance", usual = SIZE_DEFAULT): readonly Setting[] {
+export function sizeSettings(unit: "task" | "instance", usual = SIZE_DEFAULT) {
   return [
     {
       flags: "--cpus <n>",
@@ -23,7 +23,7 @@ export function sizeSettings(unit: "task" | "instance", usual = SIZE_DEFAULT): r
       defaultText: `${usual.mem}, or ${gpuDefaults(1)?.mem} per GPU`,
       parse: megabytes,
     },
-  ];
+  ] as const satisfies readonly Setting[];
 }
 
 export interface WorkloadFlags extends ContainerFlags {
@@ -45,7 +45,7 @@ interface WorkloadFields {
 
 /** @param argv a single argument is a shell command line, unless there is an entrypoint */
 export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags): WorkloadFields {
-  const { entrypoint, user } = flags;
+  const { cpus, mem, gpus, entrypoint, user } = flags;
   const { environment } = toContainerFields(flags);
   const [line, ...others] = argv;
   const isLine = others.length === 0 && entrypoint === undefined;
@@ -53,11 +53,7 @@ export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags):
     ...(line === undefined ? {} : isLine ? { cmd: line } : { args: argv }),
     // With GPUs, the server decides.
     ...(flags.gpus ? {} : SIZE_DEFAULT),
-    ...omitUndefined({ cpus: flags.cpus, mem: flags.mem }),
-    ...(flags.gpus === undefined ? {} : { gpus: flags.gpus }),
-    ...(environment === undefined ? {} : { env: environment }),
-    ...(user === undefined ? {} : { user }),
-    ...(flags.configFile === undefined ? {} : { configs: flags.configFile }),
+    ...omitUndefined({ cpus, mem, gpus, env: environment, user, configs: flags.configFile }),
   };
 }
 

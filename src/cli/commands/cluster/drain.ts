@@ -17,7 +17,7 @@ import {
 } from "../../../kernel/agents/drain-run.ts";
 import { shownName } from "../../../kernel/agents/name.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import {
   type AgentRow,
@@ -36,18 +36,9 @@ const NO_DATA: DrainPreview = { moves: [], stays: [], obstacles: [] };
 const CHECK_SECONDS_MAX = 30;
 const DRY_RUN_CHECK_SECONDS_MAX = 600;
 
-export interface DrainFlags extends OperatorFlags {
-  readonly maxGrace?: number;
-  readonly force?: boolean;
-  readonly stopContainers?: boolean;
-  readonly markGone?: boolean;
-  /** True if the flag has no value. */
-  readonly wait?: number | true;
-  readonly keepVolumes?: boolean;
-  readonly dryRun?: boolean;
-}
+export type DrainFlags = FlagsOf<typeof drainSettings>;
 
-export const drainSettings: readonly Setting[] = [
+export const drainSettings = [
   ...operatorSettings,
   {
     flags: "--max-grace <seconds>",
@@ -79,7 +70,7 @@ export const drainSettings: readonly Setting[] = [
     flags: "--dry-run",
     description: "only show what would move where, and what cannot move",
   },
-];
+] as const satisfies readonly Setting[];
 
 export async function drain(agentName: string, given: DrainFlags): Promise<void> {
   const state = await fetchAgentsState(given);

@@ -13,22 +13,19 @@ import {
   sendToLeader,
 } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
-import {
-  type CloudInitFlags,
-  cloudInitSettings,
-  hoursSetting,
-  userDataFor,
-} from "../install/cloud-settings.ts";
+import { cloudInitSettings, hoursSetting, userDataFor } from "../install/cloud-settings.ts";
 
 const HOUR_SECONDS = 3_600;
 
-export interface InviteFlags extends OperatorFlags, CloudInitFlags {
-  readonly hours: number;
-}
+export type InviteFlags = FlagsOf<typeof inviteSettings>;
 
-export const inviteSettings: readonly Setting[] = [hoursSetting, ...cloudInitSettings, ...operatorSettings];
+export const inviteSettings = [
+  hoursSetting,
+  ...cloudInitSettings,
+  ...operatorSettings,
+] as const satisfies readonly Setting[];
 
 export async function invite(flags: InviteFlags): Promise<void> {
   const toUserData = userDataFor(flags);

@@ -4,12 +4,11 @@ import { Command } from "commander";
 import type { MachineID, MaintenanceClusterStatus, MaintenanceSchedule } from "../../../contract/types.ts";
 import { formatInZone } from "../../../host/log-position/typed-time.ts";
 import { localTimeZone } from "../../../host/node/time-zone.ts";
-import type { DrainConsent } from "../../../kernel/agents/drain-run.ts";
 import { isMachineOf, machineKey } from "../../../state/machines.ts";
 import { callLeader, clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { FUTURE_TIME_FORMATS, parseFutureTime } from "../../flags/future-time.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -19,11 +18,7 @@ const HOSTS = ["<host...>", "hostname or IP address; a window applies to all age
 const EFFECT =
   "services that can move leave these hosts now, and avoid them until you run tepui maintenance end";
 
-interface ScheduleFlags extends OperatorFlags, DrainConsent {
-  readonly drain?: number;
-  readonly start?: number;
-  readonly duration?: number;
-}
+type ScheduleFlags = FlagsOf<typeof scheduleSettings>;
 
 interface Window extends MachineID {
   readonly state: "scheduled" | "active" | "expired" | "down";
@@ -31,7 +26,7 @@ interface Window extends MachineID {
   readonly endMs: number | null;
 }
 
-const scheduleSettings: readonly Setting[] = [
+const scheduleSettings = [
   {
     flags: "--start <time>",
     description: `when the window begins: ${FUTURE_TIME_FORMATS}; required`,
@@ -51,7 +46,7 @@ const scheduleSettings: readonly Setting[] = [
   { flags: "--keep-volumes", description: "with --drain: leave the volumes on the hosts, as for a reboot" },
   { flags: "--stop-containers", description: "with --drain: stop the Docker containers that cannot move" },
   ...operatorSettings,
-];
+] as const satisfies readonly Setting[];
 
 export function maintenanceCommand(): Command {
   const group = new Command("maintenance").description("schedule, list and end maintenance windows");

@@ -11,6 +11,7 @@ import {
   type MembershipChange,
   type MembersView,
 } from "../../client/members.ts";
+import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { parseMemberAddresses } from "../../flags/member-addresses.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -44,13 +45,7 @@ const settings: readonly Setting[] = [
   },
 ];
 
-interface Flags {
-  readonly master: readonly string[];
-  readonly json?: boolean;
-  readonly timeout: number;
-}
-
-interface AddFlags extends Flags {
+interface AddFlags extends OperatorFlags {
   readonly promote?: boolean;
 }
 
@@ -92,7 +87,7 @@ function showCommand(group: Command): Command {
     noun: "master",
     description: "show a master's addresses and role",
     argument: ["<id>", "id of the master"],
-    fetch: async (flags: Flags) => {
+    fetch: async (flags: OperatorFlags) => {
       const { members, leader } = await fetchMembers(clusterTarget(flags));
       return members.map((member) => ({ ...member, isLeader: member.id === leader }));
     },
@@ -100,7 +95,7 @@ function showCommand(group: Command): Command {
   });
 }
 
-async function list(flags: Flags): Promise<void> {
+async function list(flags: OperatorFlags): Promise<void> {
   const timeout = Math.min(flags.timeout, LIST_TIMEOUT_SECONDS);
   const view = await fetchMembers(clusterTarget({ ...flags, timeout })).catch(async (error: unknown) => {
     if (flags.json !== true) await printWithoutLeader(flags).catch(() => undefined);
@@ -110,7 +105,7 @@ async function list(flags: Flags): Promise<void> {
 }
 
 /** The members as any master knows them, which shows those that are missing from the quorum. */
-async function printWithoutLeader(flags: Flags): Promise<void> {
+async function printWithoutLeader(flags: OperatorFlags): Promise<void> {
   const status = await fetchAnyStatus(flags.master);
   const members = status.members.map((member) => ({ raftAddress: "", ...member, progress: null }));
   await printMembers({ ...status, leader: "", members }, flags);
@@ -133,7 +128,7 @@ async function add(id: string, raft: string, api: string, flags: AddFlags): Prom
   }
 }
 
-async function promote(id: string, flags: Flags): Promise<void> {
+async function promote(id: string, flags: OperatorFlags): Promise<void> {
   const target = clusterTarget(flags);
   const bar = createProgressBar(process.stderr);
   let apiDeadlineMs: number | undefined;
@@ -161,7 +156,7 @@ async function promote(id: string, flags: Flags): Promise<void> {
   await list(flags);
 }
 
-async function remove(id: string, flags: Flags): Promise<void> {
+async function remove(id: string, flags: OperatorFlags): Promise<void> {
   await applyChange({ kind: "remove", id }, flags);
   printUnlessJson(
     flags,
@@ -171,13 +166,13 @@ async function remove(id: string, flags: Flags): Promise<void> {
   await list(flags);
 }
 
-async function transfer(id: string | undefined, flags: Flags): Promise<void> {
+async function transfer(id: string | undefined, flags: OperatorFlags): Promise<void> {
   await applyChange({ kind: "transfer", ...(id === undefined ? {} : { id }) }, flags);
   await list(flags);
 }
 
 /** @throws Error with the reason for a rejection and how to resolve it */
-async function applyChange(change: MembershipChange, flags: Flags): Promise<void> {
+async function applyChange(change: MembershipChange, flags: OperatorFlags): Promise<void> {
   const outcome = await changeMembers(change, clusterTarget(flags));
   if (outcome.kind === "rejected") throw new Error(rejectionMessage(change, outcome.reason));
 }
@@ -219,7 +214,7 @@ function catchUpTimeoutMessage(id: string, member: Member | undefined): string {
     : `timed out waiting for ${id} to catch up; run the command again to keep waiting`;
 }
 
-async function printMembers(view: MembersView, flags: Flags): Promise<void> {
+async function printMembers(view: MembersView, flags: OperatorFlags): Promise<void> {
   const responding = await Promise.all(view.members.map(isResponding));
   if (flags.json === true) {
     const { leader, lastIndex, groupId } = view;
@@ -255,6 +250,6 @@ function formatState({ progress }: Member, responds: boolean): string {
   return progress.healing === true ? "healing" : (STATE_LABELS[progress.state] ?? progress.state);
 }
 
-function printUnlessJson(flags: Flags, ...lines: readonly string[]): void {
+function printUnlessJson(flags: OperatorFlags, ...lines: readonly string[]): void {
   if (flags.json !== true) print(lines);
 }

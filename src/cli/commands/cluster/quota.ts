@@ -6,7 +6,7 @@ import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorQuery, operatorUpdate, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type Amounts, formatAmounts, parseAmounts } from "../../flags/resource-amounts.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
@@ -14,7 +14,7 @@ import { addShow } from "../show.ts";
 
 const LIST_COMMAND = "tepui quota list";
 
-const setSettings: readonly Setting[] = [
+const setSettings = [
   {
     flags: "--guarantee <amounts>",
     description: 'resources guaranteed to the role, such as "cpus:10;mem:4G"; plain sizes are in MB',
@@ -33,13 +33,9 @@ const setSettings: readonly Setting[] = [
       "set the quota even if the guarantees exceed the cluster's capacity or the role already exceeds the limit",
   },
   ...operatorSettings,
-];
+] as const satisfies readonly Setting[];
 
-interface SetFlags extends OperatorFlags {
-  readonly guarantee?: Amounts;
-  readonly limit?: Amounts;
-  readonly force?: boolean;
-}
+type SetFlags = FlagsOf<typeof setSettings>;
 
 /** A role's quota, with amounts keyed by resource name. */
 export interface QuotaView {

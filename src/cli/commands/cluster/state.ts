@@ -14,26 +14,23 @@ import {
   requestLeader,
 } from "../../client/masters.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import type { AgentRow } from "./agent-calls.ts";
 import { formatAgentState } from "./agents.ts";
 
-const settings: readonly Setting[] = [
+const settings = [
   mastersSetting,
   watchSetting,
   { flags: "--json", description: "print the full state as JSON" },
-];
+] as const satisfies readonly Setting[];
 
 const ACTIONS_LISTED_MAX = 10;
 const DAY_MS = 86_400_000;
 
-interface StateFlags {
-  readonly master: readonly string[];
-  readonly json?: boolean;
-}
+type StateFlags = FlagsOf<typeof settings>;
 
 /** Resources in Mesos' v0 format: `{"cpus": 2, "mem": 1024, "ports": "[31000-32000]"}`. */
 type LegacyResources = Readonly<Record<string, number | string>>;

@@ -3,8 +3,8 @@ import { text } from "node:stream/consumers";
 import { Command } from "commander";
 import { Store, type StoreChange } from "../../../frameworks/sdk/index.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { operatorSettings } from "../../flags/client-settings.ts";
+import { type FlagsOf, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { sanitizeOutput } from "../../output/sanitize.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -14,18 +14,16 @@ import { reencrypt } from "./store-reencrypt.ts";
 
 const PATH = "/tepui/v1/stores";
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     flags: "--owner <principal>",
     description: "principal that owns the store",
     defaultText: "your principal",
   },
   ...operatorSettings,
-];
+] as const satisfies readonly Setting[];
 
-interface StoreFlags extends OperatorFlags {
-  readonly owner?: string;
-}
+type StoreFlags = FlagsOf<typeof settings>;
 
 interface PutFlags extends StoreFlags {
   readonly secret?: boolean;

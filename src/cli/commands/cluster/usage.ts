@@ -4,7 +4,6 @@ import {
   type AccountingReport,
   csvLines,
   GROUPINGS,
-  type Grouping,
   HOURS_TITLES,
   hoursFieldsOf,
   NAME_FIELDS,
@@ -14,18 +13,13 @@ import { expectOk, RejectedError, Retry } from "../../client/http.ts";
 import { clusterTarget, hasLostLeadership, READ_TIMEOUT_MS, retryOnLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 
-interface UsageFlags extends OperatorFlags, NamespaceFlags {
-  readonly since: string;
-  readonly until: string;
-  readonly by: Grouping;
-  readonly csv?: boolean;
-}
+type UsageFlags = FlagsOf<typeof SETTINGS> & OperatorFlags & NamespaceFlags;
 
-const SETTINGS: readonly Setting[] = [
+const SETTINGS = [
   {
     flags: "--since <time>",
     description:
@@ -42,7 +36,7 @@ const SETTINGS: readonly Setting[] = [
     default: "namespace",
   },
   { flags: "--csv", description: "print the rows as CSV" },
-];
+] as const satisfies readonly Setting[];
 
 export function usageCommand(): Command {
   const command = new Command("usage").description(

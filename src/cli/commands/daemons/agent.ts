@@ -16,7 +16,6 @@ import {
   runAgent,
 } from "../../../host/daemons/run-agent.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { detectAgentAddress } from "../../../host/net/agent-address.ts";
@@ -39,6 +38,7 @@ import {
   domainSetting,
   insecureApiSetting,
   logFileSetting,
+  loggingOf,
   logSettings,
   masterAddressesSetting,
   parseHostFlag,
@@ -46,24 +46,20 @@ import {
 } from "../../flags/common-settings.ts";
 import { parsePoolName } from "../../flags/pool-flags.ts";
 import { wholeNumber } from "../../flags/setting-values.ts";
-import { type Setting, validated, withSettings } from "../../flags/settings.ts";
-import { type AgentAccessFlags, agentAccessSettings, toAgentAccessConfig } from "./auth-settings.ts";
-import { type FetcherFlags, fetcherSettings, toFetcherCache } from "./fetcher-settings.ts";
-import { type IsolationFlags, isolationSettings, toIsolation } from "./isolation-settings.ts";
-import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network-settings.ts";
-import {
-  type OversubscriptionFlags,
-  oversubscriptionSettings,
-  revocablePercent,
-} from "./oversubscription-setting.ts";
+import { type FlagsOf, type Setting, validated, withSettings } from "../../flags/settings.ts";
+import { agentAccessSettings, toAgentAccessConfig } from "./auth-settings.ts";
+import { fetcherSettings, toFetcherCache } from "./fetcher-settings.ts";
+import { isolationSettings, toIsolation } from "./isolation-settings.ts";
+import { networkSettings, toNetworkSettings } from "./network-settings.ts";
+import { oversubscriptionSettings, revocablePercent } from "./oversubscription-setting.ts";
 import { reportedFlags } from "./reported-flags.ts";
-import { type RuntimeName, resolveRuntime, runtimeSetting } from "./runtime-setting.ts";
+import { resolveRuntime, runtimeSetting } from "./runtime-setting.ts";
 import { type Shutdown, watchShutdown } from "./shutdown.ts";
 import { preferStateDirectory } from "./state-directory.ts";
-import { type TaskLogFlags, taskLogSettings, toLogRotation } from "./task-log-flags.ts";
-import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
+import { taskLogSettings, toLogRotation } from "./task-log-flags.ts";
+import { tlsSettings, toApiTls } from "./tls-settings.ts";
 
-export const settings: readonly Setting[] = [
+export const settings = [
   masterAddressesSetting,
   {
     flags: "--port <port>",
@@ -216,7 +212,7 @@ export const settings: readonly Setting[] = [
   allowedHostsSetting,
   ...logSettings,
   logFileSetting,
-];
+] as const satisfies readonly Setting[];
 
 /** Interval between checks of the free space on the image disk. */
 const IMAGE_GC_INTERVAL_MS = 60_000;
@@ -224,48 +220,7 @@ const IMAGE_GC_INTERVAL_MS = 60_000;
 const JOIN_RETRY_MS_MIN = 500;
 const JOIN_RETRY_MS_MAX = 15_000;
 
-export interface AgentFlags
-  extends NetworkFlags,
-    IsolationFlags,
-    FetcherFlags,
-    OversubscriptionFlags,
-    TaskLogFlags,
-    AgentAccessFlags,
-    TlsSettings {
-  readonly master: readonly string[];
-  readonly port: number;
-  readonly listen: string;
-  readonly insecureApi?: boolean;
-  readonly ip?: string;
-  readonly hostname?: string;
-  readonly name?: string;
-  readonly workDir: string;
-  readonly stayRegistered?: boolean;
-  readonly leaveExitCode: number;
-  readonly runtime: RuntimeName | "auto";
-  readonly switchUser: boolean;
-  readonly containerdAddress: string;
-  readonly containerdNamespace: string;
-  readonly containerdSnapshotter?: string;
-  readonly registryHosts: string;
-  readonly dockerConfig?: string;
-  readonly imageDiskHeadroom: number;
-  readonly imageDir: string;
-  readonly gcDiskHeadroom: number;
-  readonly enforceContainerDiskQuota: boolean;
-  readonly containerDiskWatchInterval: number;
-  readonly resources?: string;
-  readonly attributes: string;
-  readonly pool?: string;
-  readonly domain?: string;
-  readonly configDrive?: string;
-  readonly region?: string;
-  readonly blockMetadataService?: boolean;
-  readonly allowedHosts?: readonly string[];
-  readonly logLevel: LogLevel;
-  readonly logFormat: string;
-  readonly externalLogFile?: string;
-}
+export type AgentFlags = FlagsOf<typeof settings>;
 
 export function agentCommand(): Command {
   const command = new Command("agent").description(
@@ -279,11 +234,7 @@ async function run(flags: AgentFlags): Promise<void> {
   // Install the handlers first, so that a signal during startup is not lost.
   const leaveRequested = waitForLeaveSignal();
   const shutdown = watchShutdown();
-  const logger = await createLogger({
-    level: flags.logLevel,
-    name: `agent ${flags.port}`,
-    pretty: flags.logFormat === "text",
-  });
+  const logger = await createLogger(loggingOf(flags, `agent ${flags.port}`));
   if (existsSync(retirementFile(flags.workDir))) {
     logger.error(`this agent was drained and marked gone; to join, remove ${retirementFile(flags.workDir)}`);
     process.exit(flags.leaveExitCode || EXIT.failed);

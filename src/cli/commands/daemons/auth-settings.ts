@@ -2,15 +2,16 @@
 import { InvalidArgumentError } from "commander";
 import { DENY, parseRoleRule, type RoleRule } from "../../../access/oidc.ts";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import type { AccessPaths } from "../../../host/auth/access-files.ts";
 import type { AgentAccessConfig } from "../../../host/auth/agent-access.ts";
 import type { MasterAccessConfig } from "../../../host/auth/master-access.ts";
 import { isLoopbackHttp, type OidcSettings } from "../../../host/auth/oidc.ts";
-import { type Setting, validated, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, validated, wholeNumber } from "../../flags/settings.ts";
 
-const BOOLEAN_CHOICES = ["true", "false"];
+const BOOLEAN_CHOICES = ["true", "false"] as const;
 
-const sharedSettings: readonly Setting[] = [
+const sharedSettings = [
   {
     flags: "--jwt-secret-key <file>",
     description:
@@ -23,9 +24,9 @@ const sharedSettings: readonly Setting[] = [
   },
   authenticationSetting("readonly", "reads"),
   authenticationSetting("readwrite", "write endpoints and all calls to /api/v1"),
-];
+] as const satisfies readonly Setting[];
 
-export const masterAccessSettings: readonly Setting[] = [
+export const masterAccessSettings = [
   {
     flags: "--credentials <file>",
     description:
@@ -87,9 +88,9 @@ export const masterAccessSettings: readonly Setting[] = [
     defaultText: "true with --credentials or --jwt-secret-key",
     choices: BOOLEAN_CHOICES,
   },
-];
+] as const satisfies readonly Setting[];
 
-export const agentAccessSettings: readonly Setting[] = [
+export const agentAccessSettings = [
   {
     flags: "--credential <file>",
     description:
@@ -109,47 +110,24 @@ export const agentAccessSettings: readonly Setting[] = [
   },
   ...sharedSettings,
   authenticationSetting("executors", "executors, each of which gets a token for its own container"),
-];
+] as const satisfies readonly Setting[];
 
-function authenticationSetting(realm: string, subject: string): Setting {
+function authenticationSetting<Realm extends string>(realm: Realm, subject: string) {
   return {
     flags: `--authenticate-http-${realm} [true|false]`,
     description: `require authentication for ${subject}`,
     defaultText: "true if an authentication method is configured",
     choices: BOOLEAN_CHOICES,
-  };
+  } as const;
 }
 
 type BooleanFlag = true | "true" | "false";
 
-interface SharedFlags {
-  readonly jwtSecretKey?: string;
-  readonly acls?: string;
-  readonly authenticateHttpReadonly?: BooleanFlag;
-  readonly authenticateHttpReadwrite?: BooleanFlag;
-}
+type SharedFlags = FlagsOf<typeof sharedSettings>;
 
-export interface MasterAccessFlags extends SharedFlags {
-  readonly oidcIssuer?: string;
-  readonly oidcClientId?: string;
-  readonly oidcPublicClientSecret?: string;
-  readonly oidcRedirectPort?: number;
-  readonly oidcScopes?: readonly string[];
-  readonly oidcPrincipal?: string;
-  readonly oidcGroups?: string;
-  readonly oidcRoles?: readonly string[];
-  readonly rateLimits?: string;
-  readonly credentials?: string;
-  readonly authenticateHttpFrameworks?: BooleanFlag;
-  readonly authenticateAgents?: BooleanFlag;
-}
+export type MasterAccessFlags = Partial<FlagsOf<typeof masterAccessSettings>>;
 
-export interface AgentAccessFlags extends SharedFlags {
-  readonly join?: string;
-  readonly credential?: string;
-  readonly httpCredentials?: string;
-  readonly authenticateHttpExecutors?: BooleanFlag;
-}
+export type AgentAccessFlags = FlagsOf<typeof agentAccessSettings>;
 
 export function toMasterAccessConfig(flags: MasterAccessFlags): MasterAccessConfig {
   const signIn = toOidcSettings(flags);
@@ -163,10 +141,7 @@ export function toMasterAccessConfig(flags: MasterAccessFlags): MasterAccessConf
   };
   return {
     ...(signIn === null ? {} : { signIn }),
-    paths: {
-      ...toAccessPaths(flags.credentials, flags),
-      ...(flags.rateLimits === undefined ? {} : { rateLimits: flags.rateLimits }),
-    },
+    paths: { ...toAccessPaths(flags.credentials, flags), ...omitUndefined({ rateLimits: flags.rateLimits }) },
     requiresAuthentication,
     lacksAuthentication: lacksAuthentication(hasAuthMethod, requiresAuthentication),
   };
@@ -237,11 +212,7 @@ function lacksAuthentication(hasAuthMethod: boolean, realms: Readonly<Record<str
 }
 
 function toAccessPaths(credentials: string | undefined, { jwtSecretKey, acls }: SharedFlags): AccessPaths {
-  return {
-    ...(credentials === undefined ? {} : { credentials }),
-    ...(jwtSecretKey === undefined ? {} : { jwtKey: jwtSecretKey }),
-    ...(acls === undefined ? {} : { acls }),
-  };
+  return omitUndefined({ credentials, jwtKey: jwtSecretKey, acls });
 }
 
 function isEnabled(value: BooleanFlag | undefined, fallback: boolean): boolean {

@@ -2,15 +2,11 @@
 import { relative } from "node:path";
 import { BACKUP_COUNT_DEFAULT, BACKUP_INTERVAL_SECONDS_DEFAULT } from "../../../host/backups/limits.ts";
 import type { BackupSettings } from "../../../host/backups/schedule.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "../../flags/settings.ts";
 
-export interface BackupFlags {
-  readonly backupDir?: string;
-  readonly backupInterval: number;
-  readonly backupCount: number;
-}
+export type BackupFlags = FlagsOf<typeof backupSettings>;
 
-export const backupSettings: readonly Setting[] = [
+export const backupSettings = [
   {
     flags: "--backup-dir <path>",
     description:
@@ -29,7 +25,7 @@ export const backupSettings: readonly Setting[] = [
     default: BACKUP_COUNT_DEFAULT,
     parse: wholeNumber(1, 100_000),
   },
-];
+] as const satisfies readonly Setting[];
 
 export function toBackupSettings(flags: BackupFlags & { readonly dataDir: string }): BackupSettings | null {
   const { backupDir: directory, backupInterval, backupCount: count, dataDir } = flags;

@@ -3,13 +3,13 @@ import { InvalidArgumentError } from "commander";
 import { isSpecialUse, overlaps, parseCidr } from "../../../kernel/cidr.ts";
 import type { Settings } from "../../../state/commands.ts";
 import { RANGE_DEFAULT } from "../../../state/network/limits.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 
 const OFF = "off";
 const PREFIX_MIN = 8;
 const PREFIX_MAX = 24;
 
-export const clusterNetworkSettings: readonly Setting[] = [
+export const clusterNetworkSettings = [
   {
     flags: "--cluster-network <range>",
     description: `IPv4 range of containers on the cluster network, of which each agent gets a /24; "off" disables the network. A new cluster gets ${RANGE_DEFAULT}`,
@@ -26,13 +26,9 @@ export const clusterNetworkSettings: readonly Setting[] = [
     description:
       "encrypt the cluster network with WireGuard; ignored once the log has a setting, which tepui network encryption changes",
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface ClusterNetworkFlags {
-  readonly clusterNetwork?: string;
-  readonly virtualAddressRange: string;
-  readonly encryptNetwork?: boolean;
-}
+export type ClusterNetworkFlags = FlagsOf<typeof clusterNetworkSettings>;
 
 /** Returns the network's fields of the master's settings. @throws Error */
 export function toNetworkSettings(flags: ClusterNetworkFlags): Pick<Settings, "network" | "encryptNetwork"> {

@@ -4,7 +4,7 @@ import { DNS_DOMAIN_DEFAULT } from "../../../contract/cluster-network.ts";
 import { IP_SOURCES, type IpSource } from "../../../dns/ip-sources.ts";
 import type { DnsConfig } from "../../../host/dns/dns.ts";
 import { type Address, formatAddress, ipVersionOf, parseAddress } from "../../../kernel/address.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "../../flags/settings.ts";
 
 const DNS_PORT = 53;
 const TTL_SECONDS_MAX = 86_400;
@@ -12,7 +12,7 @@ const NO_FORWARDERS = "none";
 /** Port 0 is not allowed, because the port is announced to agents. */
 const parseFixedPort = wholeNumber(1, 65_535);
 
-export const dnsSettings: readonly Setting[] = [
+export const dnsSettings = [
   {
     flags: "--dns-port <port>",
     description:
@@ -56,16 +56,9 @@ export const dnsSettings: readonly Setting[] = [
     separator: ",",
     parse: parseIpSource,
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface DnsFlags {
-  readonly dnsPort?: number;
-  readonly dnsHttpPort?: number;
-  readonly dnsDomain: string;
-  readonly dnsTtl: number;
-  readonly dnsForwarders?: readonly string[];
-  readonly dnsIpSources: readonly IpSource[];
-}
+export type DnsFlags = FlagsOf<typeof dnsSettings>;
 
 /** Returns null if DNS is disabled. @throws Error */
 export function toDnsConfig(flags: DnsFlags): DnsConfig | null {

@@ -3,9 +3,9 @@ import { join, resolve } from "node:path";
 import { InvalidArgumentError } from "commander";
 import { pathDigest } from "../../../files/path-digest.ts";
 import { parseBytes } from "../../../host/containers/docker-options.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 
-export const fetcherSettings: readonly Setting[] = [
+export const fetcherSettings = [
   {
     flags: "--fetcher-cache-size <size>",
     description: 'maximum size of the cache for URIs that set "cache", such as 500MB',
@@ -17,13 +17,9 @@ export const fetcherSettings: readonly Setting[] = [
     description: "directory for the cache; each agent creates its own subdirectory and empties it at startup",
     defaultText: "inside --work-dir",
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface FetcherFlags {
-  readonly workDir: string;
-  readonly fetcherCacheSize: string;
-  readonly fetcherCacheDir?: string;
-}
+export type FetcherFlags = FlagsOf<typeof fetcherSettings> & { readonly workDir: string };
 
 export interface FetcherCache {
   readonly dir: string;

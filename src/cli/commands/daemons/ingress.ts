@@ -16,7 +16,6 @@ import {
 } from "../../../frameworks/services/ingress/limits.ts";
 import { liveTasksOf, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { AUTHORITY_PATH, fetchText, tryEachMaster } from "../../../host/tls/certificate-requests.ts";
 import { buildVersion } from "../../../host/version.ts";
@@ -27,9 +26,9 @@ import { keepRefreshing, refreshMasters } from "../../client/follow-masters.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { READY_FILE, VERSION_FILE } from "../../client/ingress.ts";
 import { watchApps } from "../../client/ingress-routes.ts";
-import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
-import { logSettings, parseHostFlag } from "../../flags/common-settings.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { serviceSettings } from "../../flags/client-settings.ts";
+import { loggingOf, logSettings, parseHostFlag } from "../../flags/common-settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { forceSetting } from "../service/follow-deployment.ts";
 import { deployHttpIngress } from "./http-ingress/deploy.ts";
@@ -37,7 +36,7 @@ import { httpOptions } from "./http-ingress/flags.ts";
 import { superviseTraefik } from "./http-ingress/supervise.ts";
 import { deployIngress } from "./ingress-deploy.ts";
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     flags: "--everywhere",
     description:
@@ -52,16 +51,12 @@ const settings: readonly Setting[] = [
   forceSetting,
   ...serviceSettings,
   ...logSettings,
-];
+] as const satisfies readonly Setting[];
 
-interface IngressFlags extends ServiceFlags {
-  readonly everywhere?: boolean;
+interface IngressFlags extends FlagsOf<typeof settings> {
   readonly http?: boolean;
   readonly newAcmeKey?: boolean;
   readonly superviseTraefik?: boolean;
-  readonly listen: string;
-  readonly logLevel: LogLevel;
-  readonly logFormat: string;
 }
 
 export function ingressCommand(): Command {
@@ -96,11 +91,7 @@ async function run(flags: IngressFlags, command: Command): Promise<void> {
   if (given[0] !== undefined) return command.error(`error: ${given[0].long} needs --http`);
   if (flags.newAcmeKey === true) return command.error("error: --new-acme-key needs --http");
   if (flags.everywhere === true) return await deployIngress(flags);
-  const logger = await createLogger({
-    level: flags.logLevel,
-    name: "ingress",
-    pretty: flags.logFormat === "text",
-  });
+  const logger = await createLogger(loggingOf(flags, "ingress"));
   connections.configure({ logger });
   await writeToSandbox(VERSION_FILE, buildVersion());
   if (flags.superviseTraefik === true) {
@@ -108,7 +99,8 @@ async function run(flags: IngressFlags, command: Command): Promise<void> {
     return await superviseTraefik(flags, logger);
   }
   const ingress = new Ingress(flags.listen, logger);
-  let [hasRoutes, isStopping] = [false, false];
+  let hasRoutes = false;
+  let isStopping = false;
   void untilStopped().then(async () => {
     isStopping = true;
     await Promise.race([ingress.drain(), sleep(INGRESS_STOP_SECONDS * 1_000)]);

@@ -1,9 +1,9 @@
 // Agent settings for seccomp and device access. The flags have the same names as in Mesos, where Mesos has them.
 import { resolve } from "node:path";
 import { DEFAULT_CDI_DIRS, type Isolation, parseAllowedDevices } from "../../../host/containers/isolation.ts";
-import { type Setting, validated } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, validated } from "../../flags/settings.ts";
 
-export const isolationSettings: readonly Setting[] = [
+export const isolationSettings = [
   {
     flags: "--seccomp-config-dir <path>",
     description: "directory of Docker-format seccomp profiles that tasks can select",
@@ -27,14 +27,9 @@ export const isolationSettings: readonly Setting[] = [
     defaultText: DEFAULT_CDI_DIRS.join(","),
     separator: ",",
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface IsolationFlags {
-  readonly seccompConfigDir?: string;
-  readonly seccompProfileName?: string;
-  readonly allowedDevices?: string;
-  readonly cdiSpecDirs?: readonly string[];
-}
+export type IsolationFlags = FlagsOf<typeof isolationSettings>;
 
 export function toIsolation(flags: IsolationFlags): Isolation {
   const { seccompConfigDir, seccompProfileName, allowedDevices, cdiSpecDirs } = flags;

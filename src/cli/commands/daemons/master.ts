@@ -1,16 +1,15 @@
 // `tepui master`: runs a master.
 
 import { Command } from "commander";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { parseAgentRemovalLimit } from "../../../host/config/agent-removal-limit.ts";
 import { MASTER_DEFAULTS } from "../../../host/config/defaults.ts";
 import { parseDomain } from "../../../host/config/domain.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
 import { ELECTION_TIMEOUT_MS, runMaster } from "../../../host/daemons/run-master.ts";
-import type { LogLevel } from "../../../host/logging/levels.ts";
-import { createLogger, type LoggingOptions } from "../../../host/logging/pino-logger.ts";
+import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
-import type { TlsPaths } from "../../../host/tls/files.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
@@ -21,29 +20,26 @@ import {
   domainSetting,
   insecureApiSetting,
   logFileSetting,
+  loggingOf,
   logSettings,
   parseHostFlag,
 } from "../../flags/common-settings.ts";
 import { parseMembers } from "../../flags/member-addresses.ts";
-import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { wholeSize } from "../../flags/sizes.ts";
-import { type MasterAccessFlags, masterAccessSettings, toMasterAccessConfig } from "./auth-settings.ts";
-import { type BackupFlags, backupSettings, toBackupSettings } from "./backup-settings.ts";
-import {
-  type ClusterNetworkFlags,
-  clusterNetworkSettings,
-  toNetworkSettings,
-} from "./cluster-network-settings.ts";
-import { type DnsFlags, dnsSettings, toDnsConfig } from "./dns-settings.ts";
-import { type OfferFlags, offerSettings, policyFromFlags } from "./offer-settings.ts";
+import { masterAccessSettings, toMasterAccessConfig } from "./auth-settings.ts";
+import { backupSettings, toBackupSettings } from "./backup-settings.ts";
+import { clusterNetworkSettings, toNetworkSettings } from "./cluster-network-settings.ts";
+import { dnsSettings, toDnsConfig } from "./dns-settings.ts";
+import { offerSettings, policyFromFlags } from "./offer-settings.ts";
 import { reportedFlags } from "./reported-flags.ts";
 import { watchShutdown } from "./shutdown.ts";
 import { preferStateDirectory } from "./state-directory.ts";
-import { caKeySetting, type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
+import { caKeySetting, tlsSettings, toApiTls } from "./tls-settings.ts";
 
 const SECONDS_MAX = 10_000_000;
 
-export const settings: readonly Setting[] = [
+export const settings = [
   { flags: "--id <name>", description: "unique member id of this master", default: "m1" },
   {
     flags: "--member <name=raft,api>",
@@ -193,47 +189,9 @@ export const settings: readonly Setting[] = [
   },
   ...logSettings,
   logFileSetting,
-];
+] as const satisfies readonly Setting[];
 
-export interface MasterFlags
-  extends OfferFlags,
-    MasterAccessFlags,
-    TlsSettings,
-    DnsFlags,
-    BackupFlags,
-    ClusterNetworkFlags {
-  readonly tlsCaKey?: string;
-  readonly storeKey?: string;
-  readonly id: string;
-  readonly member: readonly string[];
-  readonly cluster: string;
-  readonly dataDir: string;
-  readonly listen: string;
-  readonly insecureApi?: boolean;
-  readonly raftCert?: string;
-  readonly raftKey?: string;
-  readonly raftCa?: string;
-  readonly insecureRaft?: boolean;
-  readonly join?: boolean;
-  readonly agentReconnectTimeout: number;
-  readonly agentRemovalRateLimit?: string;
-  readonly frameworkReconnectTimeout: number;
-  readonly domain?: string;
-  readonly requireAgentDomain?: boolean;
-  readonly weights?: readonly string[];
-  readonly electionTimeout: number;
-  readonly snapshotInterval: number;
-  readonly diskReserve: number;
-  readonly logArchiveBytes: number;
-  readonly logArchiveAge: number;
-  readonly exportRedis?: string;
-  readonly allowedHosts?: readonly string[];
-  readonly allowJsonp?: boolean;
-  readonly uiPort?: number;
-  readonly logLevel: LogLevel;
-  readonly logFormat: string;
-  readonly externalLogFile?: string;
-}
+export type MasterFlags = FlagsOf<typeof settings>;
 
 export function masterCommand(): Command {
   const command = new Command("master").description("run a master in the foreground");
@@ -245,11 +203,7 @@ export function masterCommand(): Command {
 
 async function run(flags: MasterFlags): Promise<void> {
   const shutdown = watchShutdown();
-  const logging: LoggingOptions = {
-    level: flags.logLevel,
-    name: `master ${flags.id}`,
-    pretty: flags.logFormat === "text",
-  };
+  const logging = loggingOf(flags, `master ${flags.id}`);
   const logger = await createLogger(logging);
   connections.configure({ logger });
   logger.info("v8 settings", { flags: process.execArgv.join(" ") });
@@ -261,7 +215,7 @@ async function run(flags: MasterFlags): Promise<void> {
     dataDirectory: flags.dataDir,
     listenHost: flags.listen,
     insecureApi: flags.insecureApi === true,
-    raftTls: tlsPaths(flags),
+    raftTls: omitUndefined({ cert: flags.raftCert, key: flags.raftKey, ca: flags.raftCa }),
     insecureRaft: flags.insecureRaft === true,
     apiTls: toApiTls(flags),
     signingKey: flags.tlsCaKey ?? null,
@@ -301,13 +255,5 @@ export function settingsFromFlags(flags: MasterFlags): Settings {
     ...(flags.domain === undefined ? {} : { domain: parseDomain(flags.domain) }),
     requireAgentDomain: flags.requireAgentDomain === true,
     ...toNetworkSettings(flags),
-  };
-}
-
-function tlsPaths({ raftCert, raftKey, raftCa }: MasterFlags): Partial<TlsPaths> {
-  return {
-    ...(raftCert === undefined ? {} : { cert: raftCert }),
-    ...(raftKey === undefined ? {} : { key: raftKey }),
-    ...(raftCa === undefined ? {} : { ca: raftCa }),
   };
 }

@@ -3,16 +3,15 @@ import { InvalidArgumentError } from "commander";
 import {
   DEFAULT_CONFIGURATIONS,
   DEFAULT_PLUGINS,
-  type DefaultDns,
   type NetworkSettings,
   parseDefaultDns,
   parseSubnet,
   type Subnet,
 } from "../../../host/containers/networks.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { type Setting, validated } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, validated } from "../../flags/settings.ts";
 
-export const networkSettings: readonly Setting[] = [
+export const networkSettings = [
   {
     flags: "--network-cni-config-dir <path>",
     description: "directory of CNI network configurations; reloaded at each launch",
@@ -44,7 +43,7 @@ export const networkSettings: readonly Setting[] = [
     file: "json",
     parse: (text) => validated(text, parseDefaultDns),
   },
-];
+] as const satisfies readonly Setting[];
 
 function parseSubnetFlag(text: string): Subnet {
   try {
@@ -54,24 +53,14 @@ function parseSubnetFlag(text: string): Subnet {
   }
 }
 
-export interface NetworkFlags {
-  readonly networkCniConfigDir: string;
-  readonly networkCniPluginsDir: string;
-  readonly bridgeSubnet?: Subnet;
-  readonly clusterNetwork?: "auto" | "on" | "off";
-  readonly defaultContainerDns?: string;
-}
+export type NetworkFlags = FlagsOf<typeof networkSettings>;
 
 export function toNetworkSettings(flags: NetworkFlags): NetworkSettings {
   return {
     configurations: flags.networkCniConfigDir,
     plugins: flags.networkCniPluginsDir.split(":").filter((dir) => dir !== ""),
     bridgeSubnet: flags.bridgeSubnet ?? null,
-    clusterNetwork: flags.clusterNetwork ?? "auto",
-    defaultDns: toDefaultDns(flags.defaultContainerDns),
+    clusterNetwork: flags.clusterNetwork,
+    defaultDns: flags.defaultContainerDns === undefined ? [] : parseDefaultDns(flags.defaultContainerDns),
   };
-}
-
-function toDefaultDns(text: string | undefined): DefaultDns {
-  return text === undefined ? [] : parseDefaultDns(text);
 }

@@ -11,31 +11,16 @@ import { parseListedRoles } from "../../../host/config/listed-roles.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { parseSize } from "../../../kernel/text/sizes.ts";
 import { DEFAULT_POLICY, type Policy, policyOf } from "../../../state/policy.ts";
+import { argumentOf } from "../../flags/common-settings.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
-import { positiveNumber, type Setting, validated, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, positiveNumber, type Setting, validated, wholeNumber } from "../../flags/settings.ts";
 
 const SECONDS_MAX = 10_000_000;
 const ALLOCATION_INTERVAL_SECONDS_MIN = 0.05;
 
-export interface OfferFlags {
-  readonly minAllocatableResources: string;
-  readonly fairSharingExcludedResourceNames?: string;
-  readonly whitelist?: string;
-  readonly roleSorter: Sorter;
-  readonly frameworkSorter: Sorter;
-  readonly offerTimeout: number;
-  readonly allocationInterval: number;
-  readonly optimisticOffersAfter?: number;
-  readonly filterGpuResources: "true" | "false";
-  readonly preemption?: boolean;
-  readonly preemptionNotice: number;
-  readonly fairShareProtection?: number;
-  readonly roles?: string;
-  readonly offerConstraintsRe2MaxMem: string;
-  readonly offerConstraintsRe2MaxProgramSize: number;
-}
+export type OfferFlags = FlagsOf<typeof offerSettings>;
 
-export const preemptionSettings: readonly Setting[] = [
+export const preemptionSettings = [
   {
     flags: "--preemption",
     description:
@@ -55,9 +40,9 @@ export const preemptionSettings: readonly Setting[] = [
     defaultText: "7d",
     parse: parseSeconds,
   },
-];
+] as const satisfies readonly Setting[];
 
-export const offerSettings: readonly Setting[] = [
+export const offerSettings = [
   {
     flags: "--offer-timeout <seconds>",
     description: "rescind offers that are not accepted or declined within this time; 0 disables the timeout",
@@ -138,7 +123,7 @@ export const offerSettings: readonly Setting[] = [
     default: 100,
     parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
   },
-];
+] as const satisfies readonly Setting[];
 
 /** Builds the policy from a master's flags. The whitelist is loaded separately from its file. */
 export function policyFromFlags(flags: OfferFlags): Policy {
@@ -221,9 +206,7 @@ export function parseMinimum(text: string): MinAllocatable {
     .split("|")
     .filter((part) => part.trim() !== "")
     .map((part) => {
-      const resources = parseResources(part);
-      if (!resources.ok) throw new InvalidArgumentError(`${resources.error}.`);
-      const amounts = resources.value.map(({ name, value }) => {
+      const amounts = argumentOf(parseResources(part)).map(({ name, value }) => {
         if (value.kind !== "scalar") throw new InvalidArgumentError(`${name} must be a number.`);
         return [name, value.millis] as const;
       });

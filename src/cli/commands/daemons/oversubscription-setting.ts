@@ -1,8 +1,8 @@
 // The agent's `--oversubscription`.
 
-import type { RevocablePercent } from "../../../kernel/agents/oversubscription.ts";
-import { REVOCABLE_PERCENT_MAX } from "../../../kernel/agents/oversubscription.ts";
+import { REVOCABLE_PERCENT_MAX, type RevocablePercent } from "../../../kernel/agents/oversubscription.ts";
 import { wholeNumber } from "../../flags/setting-values.ts";
+import type { FlagsOf } from "../../flags/settings.ts";
 
 export const oversubscriptionSettings = [
   {
@@ -19,10 +19,7 @@ export const oversubscriptionSettings = [
   },
 ] as const;
 
-export interface OversubscriptionFlags {
-  readonly oversubscription: number;
-  readonly oversubscriptionMemory?: number;
-}
+export type OversubscriptionFlags = FlagsOf<typeof oversubscriptionSettings>;
 
 export function revocablePercent({
   oversubscription: cpus,

@@ -1,20 +1,10 @@
 // Formats a process' settings for its `/flags` endpoint, with credentials masked.
 
-/** Masks the user and password in URLs. */
-function maskCredentials(flags: object): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(flags).map(([name, value]) => [
-      name,
-      String(value).replace(/^(\w+:\/\/)[^/]*@/, "$1***@"),
-    ]),
-  );
-}
-
-/** Uses Mesos' snake_case names, such as `work_dir`. */
+/** Uses Mesos' snake_case names, such as `work_dir`, and masks the user and password in URLs. */
 export function reportedFlags(flags: object): Record<string, string> {
-  const named = Object.entries(maskCredentials(flags)).map(([name, value]): [string, string] => [
+  const named = Object.entries(flags).map(([name, value]): [string, string] => [
     name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
-    value,
+    String(value).replace(/^(\w+:\/\/)[^/]*@/, "$1***@"),
   ]);
   return { ...Object.fromEntries(named), ...maskDockerConfig(flags) };
 }

@@ -11,7 +11,6 @@ import {
   PUBLISHED_PORTS_DEFAULT,
 } from "../../../frameworks/shared/definitions/published-ports.ts";
 import { runServices } from "../../../host/daemons/run-services.ts";
-import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
@@ -22,17 +21,18 @@ import type { PortRange } from "../../../placement/resources/ports.ts";
 import {
   allowedHostsSetting,
   insecureApiSetting,
+  loggingOf,
   logSettings,
   mastersSetting,
   parseHostFlag,
   parsePort,
 } from "../../flags/common-settings.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { print } from "../../output/terminal.ts";
 import { watchShutdown } from "./shutdown.ts";
-import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
+import { tlsSettings, toApiTls } from "./tls-settings.ts";
 
-export const settings: readonly Setting[] = [
+export const settings = [
   mastersSetting,
   {
     flags: "--listen <host>",
@@ -103,27 +103,9 @@ export const settings: readonly Setting[] = [
   ...tlsSettings,
   allowedHostsSetting,
   ...logSettings,
-];
+] as const satisfies readonly Setting[];
 
-export interface ServicesFlags extends TlsSettings {
-  readonly master: readonly string[];
-  readonly listen: string;
-  readonly insecureApi?: boolean;
-  readonly port: number;
-  readonly hostname?: string;
-  readonly dockerBuilderImage?: string;
-  readonly dockerBuildkitImage?: string;
-  readonly dockerPort?: number;
-  readonly dockerSocket?: string;
-  readonly dockerPublishedPorts?: readonly PortRange[];
-  readonly runtimeDirectory?: string;
-  readonly enableFeatures?: ReadonlySet<Feature>;
-  readonly disableFeatures?: ReadonlySet<Feature>;
-  readonly mesosRole: string;
-  readonly allowedHosts?: readonly string[];
-  readonly logLevel: LogLevel;
-  readonly logFormat: string;
-}
+export type ServicesFlags = FlagsOf<typeof settings>;
 
 export function servicesCommand(): Command {
   const command = new Command("services")
@@ -158,8 +140,7 @@ function enabledFeatures({ enableFeatures, disableFeatures }: ServicesFlags): Re
 
 async function run(flags: ServicesFlags): Promise<void> {
   const shutdown = watchShutdown();
-  const isText = flags.logFormat === "text";
-  const logger = await createLogger({ level: flags.logLevel, name: "services", pretty: isText });
+  const logger = await createLogger(loggingOf(flags, "services"));
   connections.configure({ logger });
   const allowedHosts: readonly AllowedHost[] = parseAllowedHosts(flags.allowedHosts ?? []);
   const services = await runServices({

@@ -6,9 +6,9 @@ import {
   type LogRotation,
   parseMaxSize,
 } from "../../../host/containers/task-logs.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "../../flags/settings.ts";
 
-export const taskLogSettings: readonly Setting[] = [
+export const taskLogSettings = [
   {
     flags: "--task-log-max-size <size>",
     description:
@@ -23,12 +23,9 @@ export const taskLogSettings: readonly Setting[] = [
     default: LOG_FILES_DEFAULT,
     parse: wholeNumber(1, 999_999),
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface TaskLogFlags {
-  readonly taskLogMaxSize: string;
-  readonly taskLogMaxFiles: number;
-}
+export type TaskLogFlags = FlagsOf<typeof taskLogSettings>;
 
 export function toLogRotation({ taskLogMaxSize, taskLogMaxFiles }: TaskLogFlags): LogRotation {
   return { maxBytes: parseMaxSize(taskLogMaxSize) ?? 0, maxFiles: taskLogMaxFiles };

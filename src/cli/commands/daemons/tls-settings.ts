@@ -1,15 +1,12 @@
 // TLS settings for the HTTP APIs of masters and agents.
+
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import type { ApiTls } from "../../../host/tls/api-tls.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 
-export interface TlsSettings {
-  readonly tlsCert?: string;
-  readonly tlsKey?: string;
-  readonly tlsCa?: string;
-  readonly tlsOptional?: boolean;
-}
+export type TlsSettings = FlagsOf<typeof tlsSettings>;
 
-export const tlsSettings: readonly Setting[] = [
+export const tlsSettings = [
   {
     flags: "--tls-cert <file>",
     description:
@@ -25,21 +22,17 @@ export const tlsSettings: readonly Setting[] = [
     flags: "--tls-optional",
     description: "also accept plain HTTP on the same port, while clients migrate to HTTPS",
   },
-];
+] as const satisfies readonly Setting[];
 
-export const caKeySetting: Setting = {
+export const caKeySetting = {
   flags: "--tls-ca-key <file>",
   description:
     "PEM private key of the CA; lets this master sign certificates for invited agents (tepui agents invite)",
-};
+} as const satisfies Setting;
 
 export function toApiTls({ tlsCert, tlsKey, tlsCa, tlsOptional }: TlsSettings): ApiTls {
   return {
-    paths: {
-      ...(tlsCert === undefined ? {} : { cert: tlsCert }),
-      ...(tlsKey === undefined ? {} : { key: tlsKey }),
-      ...(tlsCa === undefined ? {} : { ca: tlsCa }),
-    },
+    paths: omitUndefined({ cert: tlsCert, key: tlsKey, ca: tlsCa }),
     isOptional: tlsOptional === true,
   };
 }

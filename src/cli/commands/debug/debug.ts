@@ -5,7 +5,7 @@ import { EXIT } from "../../../host/exit-codes.ts";
 import { openRecording } from "../../client/recording.ts";
 import { parsePort } from "../../flags/common-settings.ts";
 import { withSourceArgument } from "../../flags/log-source.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { DEBUG_COMMANDS_HELP } from "./commands.ts";
 import { runDebugCommand } from "./dispatch.ts";
@@ -13,7 +13,7 @@ import { runPrompt } from "./prompt.ts";
 import { type Cancellation, type Reply, startDebugSession } from "./session.ts";
 import { serveUi } from "./ui.ts";
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     flags: "--at <position>",
     description: "log position to start at, in the same form as for goto",
@@ -33,14 +33,9 @@ const settings: readonly Setting[] = [
     variable: "TEPUI_DEBUG_PORT",
   },
   { flags: "--json", description: "print each result as a JSON object" },
-];
+] as const satisfies readonly Setting[];
 
-interface DebugFlags {
-  readonly at?: string;
-  readonly ui?: boolean;
-  readonly port: number;
-  readonly json?: boolean;
-}
+type DebugFlags = FlagsOf<typeof settings>;
 
 export function debugCommand(): Command {
   const command = withSourceArgument(new Command("debug"))

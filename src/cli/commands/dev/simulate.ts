@@ -12,13 +12,19 @@ import { findingLines } from "../../../testkit/report/format.ts";
 import { ServedCluster, servedAddress } from "../../../testkit/served/served-cluster.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { type FileFlags, setOption } from "../../flags/definition-files.ts";
-import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
-import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { atSetting, logSetting } from "../../flags/log-source.ts";
+import {
+  type FlagsOf,
+  positiveNumber,
+  type Setting,
+  wholeNumber,
+  withSettings,
+} from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { flushOutput, print, printJson, printNotice } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     ...logSetting,
     variable: "TEPUI_SIMULATE_LOG",
@@ -84,25 +90,9 @@ const settings: readonly Setting[] = [
       "run the scheduler for services and jobs, with the settings of tepui setup; --apply and --log imply it",
   },
   { flags: "--json", description: "print the final report as JSON, and all other output to standard error" },
-];
+] as const satisfies readonly Setting[];
 
-interface SimulateFlags extends SourceFlags, FileFlags {
-  readonly from?: string;
-  readonly masters?: number;
-  readonly agents: number;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly port: number;
-  readonly insecureApi?: boolean;
-  readonly speed: number;
-  readonly zones?: readonly string[];
-  readonly apply?: readonly string[];
-  readonly stack?: string;
-  readonly namespace?: string;
-  readonly withServices?: boolean;
-  readonly seed?: string;
-  readonly json?: boolean;
-}
+type SimulateFlags = FlagsOf<typeof settings> & FileFlags;
 
 const HELP = `
 Inject faults by writing them to standard input, one per line:

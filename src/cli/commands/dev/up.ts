@@ -15,12 +15,12 @@ import {
 } from "../../../host/daemons/local-cluster.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
-import { LOG_LEVELS, type LogLevel } from "../../../host/logging/levels.ts";
+import { LOG_LEVELS } from "../../../host/logging/levels.ts";
 import { DEFAULT_PORTS, SERVICES_PORT_OFFSET_WITH_DOCKER } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { request } from "../../client/http.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
-import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { preemptionSettings } from "../daemons/offer-settings.ts";
@@ -42,7 +42,7 @@ const SERVICES_POLL_MS = 50;
 /** The master address that commands use by default. */
 const DEFAULT_MASTER = `127.0.0.1:${DEFAULT_PORT}`;
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     flags: "--masters <n>",
     description: "number of masters; should be odd",
@@ -105,26 +105,9 @@ const settings: readonly Setting[] = [
     default: "silent",
     choices: LOG_LEVELS,
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface UpFlags {
-  readonly masters: number;
-  readonly agents: number;
-  readonly port: number;
-  readonly dataDir?: string;
-  readonly runtime: "auto" | "containerd" | "process";
-  readonly example: "pi" | "none";
-  readonly services: boolean;
-  readonly servicesPort?: number;
-  readonly kubernetes?: boolean;
-  readonly docker?: boolean;
-  readonly dockerSocket?: string;
-  readonly once?: boolean;
-  readonly preemption: boolean;
-  readonly preemptionNotice: number;
-  readonly fairShareProtection?: number;
-  readonly logLevel: LogLevel;
-}
+export type UpFlags = FlagsOf<typeof settings>;
 
 export function upCommand(): Command {
   const command = new Command("up").description("start a local development cluster and run the example job");

@@ -15,7 +15,9 @@ const OPTIONAL_BOOLEAN = { flags: "--preemption [boolean]", parse: parseBoolean 
 
 export const policySettings: readonly Setting[] = offerSettings
   .filter(({ flags }) => !EXCLUDED_FLAGS.test(flags))
-  .map((setting) => (setting.flags === "--preemption" ? { ...setting, ...OPTIONAL_BOOLEAN } : setting))
+  .map(
+    (setting): Setting => (setting.flags === "--preemption" ? { ...setting, ...OPTIONAL_BOOLEAN } : setting),
+  )
   .map(({ default: _standard, defaultText: _text, ...rest }) => ({
     ...rest,
     description: `${rest.description}${rest.flags.startsWith("--whitelist") ? '; "" for all agents' : ""} (default: as recorded)`,

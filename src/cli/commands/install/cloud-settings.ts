@@ -1,19 +1,19 @@
 // Settings of the commands that generate cloud-init user data: `tepui setup` and `tepui agents invite`.
 import { InvalidArgumentError } from "commander";
 import type { BootPlan, InstallOptions } from "../../../host/setup/boot-script.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "../../flags/settings.ts";
 
 const HOURS_MAX = 24 * 30;
 const NO_PROXY = "none";
 
-export const hoursSetting: Setting = {
+export const hoursSetting = {
   flags: "--hours <number>",
   description: "how long the invitation is valid; agents that have already joined are not affected",
   default: 24,
   parse: wholeNumber(1, HOURS_MAX),
-};
+} as const satisfies Setting;
 
-export const installSettings: readonly Setting[] = [
+export const installSettings = [
   {
     flags: "--package <url|path>",
     description:
@@ -37,23 +37,16 @@ export const installSettings: readonly Setting[] = [
     description: "comma-separated hosts, domains and subnets that bypass the proxy, as in NO_PROXY",
     parse: parseExceptions,
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface InstallFlags {
-  readonly package?: string;
-  readonly packageSha256?: string;
-  readonly proxy?: string;
-  readonly proxyExceptions?: readonly string[];
-}
+export type InstallFlags = FlagsOf<typeof installSettings>;
 
-export const cloudInitSettings: readonly Setting[] = [
+export const cloudInitSettings = [
   { flags: "--cloud-init", description: "print cloud-init user data that joins a machine at its first boot" },
   ...installSettings,
-];
+] as const satisfies readonly Setting[];
 
-export interface CloudInitFlags extends InstallFlags {
-  readonly cloudInit?: boolean;
-}
+export type CloudInitFlags = FlagsOf<typeof cloudInitSettings>;
 
 /** Checks the flags before an invitation is created. The function returns undefined without --cloud-init. */
 export function userDataFor(flags: CloudInitFlags) {

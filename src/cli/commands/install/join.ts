@@ -28,7 +28,7 @@ import { isAgentRegistered, type Joined, joinWithInvitation } from "../../../hos
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { blockMetadataSetting, parseHostFlag, parsePort } from "../../flags/common-settings.ts";
-import { type Setting, validated, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, validated, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print } from "../../output/terminal.ts";
 import { readDaemons } from "../doctor/daemons.ts";
 
@@ -38,17 +38,9 @@ const UNIT = "tepui-agent";
 const POLL_MS = 500;
 
 /** The settings that go into the agent's settings file. */
-interface AgentSettings {
-  readonly ip?: string;
-  readonly port?: number;
-  readonly hostname?: string;
-  readonly resources?: string;
-  readonly attributes?: string;
-  readonly blockMetadataService?: boolean;
-  readonly "work-dir"?: string;
-}
+type AgentSettings = Omit<FlagsOf<typeof settings>, "wait"> & { readonly "work-dir"?: string };
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     flags: "--wait <seconds>",
     description: "how long to wait for the agent to register; with 0, only start the agent",
@@ -84,7 +76,7 @@ const settings: readonly Setting[] = [
     parse: (text) => validated(text, parseAttributes),
   },
   blockMetadataSetting,
-];
+] as const satisfies readonly Setting[];
 
 export function joinCommand(): Command {
   const command = new Command("join")

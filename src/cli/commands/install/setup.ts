@@ -27,23 +27,14 @@ import {
 } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { parsePort } from "../../flags/common-settings.ts";
-import { withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { checkCaLifetimes } from "./ca-lifetimes.ts";
-import { hoursSetting, type InstallFlags, installSettings, toInstallOptions } from "./cloud-settings.ts";
+import { hoursSetting, installSettings, toInstallOptions } from "./cloud-settings.ts";
 import { forgetMasters, selectMachines } from "./remove-machines.ts";
 import { copySteps, nextSteps, removalSteps } from "./setup-steps.ts";
 
-interface SetupFlags extends InstallFlags {
-  readonly hours: number;
-  readonly region?: string;
-  readonly masters?: readonly string[];
-  readonly agents?: readonly string[];
-  readonly remove?: readonly string[];
-  readonly renew?: boolean;
-  readonly encryptNetwork?: boolean;
-  readonly servicesPort?: number;
-}
+type SetupFlags = FlagsOf<typeof settings>;
 
 const SAVED_FIELDS = ["masters", "agents", "region", "encryptNetwork", "servicesPort"] as const;
 
@@ -60,6 +51,56 @@ const RESERVED_NAMES = ["authority", "admin", "machines.json", CLOUD_DIR];
 const FILE_MODE = 0o600;
 const DIR_MODE = 0o700;
 
+const settings = [
+  {
+    flags: "--masters <host>",
+    description: "comma-separated master machines, each as host, host:port or name=host:port",
+    separator: ",",
+    variable: "TEPUI_SETUP_MASTERS",
+  },
+  {
+    flags: "--agents <host>",
+    description: "agent machines, in the same format; more can join later (tepui agents invite)",
+    separator: ",",
+    variable: "TEPUI_SETUP_AGENTS",
+  },
+  {
+    flags: "--remove <name>",
+    description:
+      "comma-separated names of retired machines, such as m2,a2; does not change the running cluster",
+    separator: ",",
+    variable: "TEPUI_SETUP_REMOVE",
+  },
+  {
+    flags: "--renew",
+    description: "renew the certificates of all existing machines for one year",
+    variable: "TEPUI_SETUP_RENEW",
+  },
+  {
+    flags: "--region <name>",
+    description: "region of a new cluster's fault domains",
+    defaultText: "the cluster name",
+    variable: "TEPUI_SETUP_REGION",
+  },
+  {
+    flags: "--encrypt-network",
+    description:
+      "encrypt a new cluster's network with WireGuard; for a running one, use tepui network encryption on",
+    defaultText: "on, unless the masters have loopback addresses",
+    variable: "TEPUI_SETUP_ENCRYPT_NETWORK",
+  },
+  {
+    flags: "--services-port <port>",
+    description:
+      "port of a new cluster's services API; with Marathon's 8080, containers cannot publish that port",
+    defaultText: `the masters' port plus ${SERVICES_PORT_OFFSET_WITH_DOCKER}, normally ${DEFAULT_PORTS.api + SERVICES_PORT_OFFSET_WITH_DOCKER}`,
+    variable: "TEPUI_SETUP_SERVICES_PORT",
+    parse: parsePort,
+  },
+  hoursSetting,
+  ...installSettings,
+] as const satisfies readonly Setting[];
+
 export function setupCommand(): Command {
   const command = new Command("setup")
     .description(
@@ -69,55 +110,7 @@ export function setupCommand(): Command {
       "<dir>",
       "output directory, whose name becomes the cluster name; use an existing one to add or remove machines",
     );
-  return withSettings(command, [
-    {
-      flags: "--masters <host>",
-      description: "comma-separated master machines, each as host, host:port or name=host:port",
-      separator: ",",
-      variable: "TEPUI_SETUP_MASTERS",
-    },
-    {
-      flags: "--agents <host>",
-      description: "agent machines, in the same format; more can join later (tepui agents invite)",
-      separator: ",",
-      variable: "TEPUI_SETUP_AGENTS",
-    },
-    {
-      flags: "--remove <name>",
-      description:
-        "comma-separated names of retired machines, such as m2,a2; does not change the running cluster",
-      separator: ",",
-      variable: "TEPUI_SETUP_REMOVE",
-    },
-    {
-      flags: "--renew",
-      description: "renew the certificates of all existing machines for one year",
-      variable: "TEPUI_SETUP_RENEW",
-    },
-    {
-      flags: "--region <name>",
-      description: "region of a new cluster's fault domains",
-      defaultText: "the cluster name",
-      variable: "TEPUI_SETUP_REGION",
-    },
-    {
-      flags: "--encrypt-network",
-      description:
-        "encrypt a new cluster's network with WireGuard; for a running one, use tepui network encryption on",
-      defaultText: "on, unless the masters have loopback addresses",
-      variable: "TEPUI_SETUP_ENCRYPT_NETWORK",
-    },
-    {
-      flags: "--services-port <port>",
-      description:
-        "port of a new cluster's services API; with Marathon's 8080, containers cannot publish that port",
-      defaultText: `the masters' port plus ${SERVICES_PORT_OFFSET_WITH_DOCKER}, normally ${DEFAULT_PORTS.api + SERVICES_PORT_OFFSET_WITH_DOCKER}`,
-      variable: "TEPUI_SETUP_SERVICES_PORT",
-      parse: parsePort,
-    },
-    hoursSetting,
-    ...installSettings,
-  ])
+  return withSettings(command, settings)
     .option("--no-encrypt-network", "send the traffic between a new cluster's containers in clear text")
     .action(setup);
 }

@@ -7,8 +7,9 @@ import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { jobPath, type RunView, waitForRun } from "../../client/jobs.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import type { ClusterTask } from "../../client/tasks.ts";
-import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
-import type { Setting } from "../../flags/settings.ts";
+import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
+import type { NamespaceFlags } from "../../flags/namespace-scope.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchCausesLine } from "../explain/diagnosis.ts";
 import { copyLogs } from "../service/logs.ts";
@@ -18,15 +19,13 @@ import { tasksOfRun } from "./logs.ts";
 /** Interval between queries for why a run is waiting. Each costs the leader as much as one allocation cycle. */
 const REASON_POLL_MS = 2_000;
 
-export const followSettings: readonly Setting[] = [
+export const followSettings = [
   { flags: "-d, --detach", description: "do not wait for the run to finish" },
   ...serviceSettings,
   jsonSetting,
-];
+] as const satisfies readonly Setting[];
 
-export interface FollowFlags extends ServiceFlags {
-  readonly detach?: boolean;
-}
+export type FollowFlags = FlagsOf<typeof followSettings> & NamespaceFlags;
 
 /**
  * @param isNew selects the attempts whose output is printed

@@ -7,7 +7,7 @@ import { exitColumns } from "../../output/exit-columns.ts";
 import { table } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
 
-export const gangSettings: readonly Setting[] = [
+export const gangSettings = [
   {
     flags: "--gang",
     description:
@@ -22,7 +22,7 @@ export const gangSettings: readonly Setting[] = [
     flags: "--until-rank-0",
     description: "a gang succeeds as soon as rank 0 does, and its other tasks are stopped",
   },
-];
+] as const satisfies readonly Setting[];
 
 export type GangFlags = Pick<RunSpec, "gang" | "colocateBy" | "untilRank0">;
 

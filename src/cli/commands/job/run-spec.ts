@@ -1,6 +1,7 @@
 // The flags that describe the tasks of a job or of a submission.
 
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { toGpuConstraints } from "../../flags/gpu-flags.ts";
@@ -9,22 +10,21 @@ import { toPoolConstraints } from "../../flags/pool-flags.ts";
 import { parseNetwork } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
 import { toEnvSecrets } from "../../flags/secret-flags.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "../../flags/settings.ts";
 import {
   sizeSettings,
   toDockerSpec,
   toMounts,
   toNetwork,
   toWorkloadFields,
-  type WorkloadFlags,
 } from "../../flags/workload-flags.ts";
 import { printNotice } from "../../output/terminal.ts";
-import { type NamespacedRunFlags, secretSetting } from "../task/run-namespace.ts";
-import { type GangFlags, gangSettings, toGangFields, validateGangFlags } from "./gang.ts";
+import { secretSetting } from "../task/run-namespace.ts";
+import { gangSettings, toGangFields, validateGangFlags } from "./gang.ts";
 
 const COUNT_MAX = 1_000_000;
 
-export const runSpecSettings: readonly Setting[] = [
+export const runSpecSettings = [
   {
     flags: "-n, --instances <n>",
     description: "number of tasks; each gets its own TEPUI_INDEX, starting at 0",
@@ -95,25 +95,9 @@ export const runSpecSettings: readonly Setting[] = [
     flags: "-u, --user <user>",
     description: "user to run as, in the image or, without an image, on the agent",
   },
-];
+] as const satisfies readonly Setting[];
 
-export interface RunSpecFlags
-  extends ServiceFlags,
-    WorkloadFlags,
-    GangFlags,
-    Pick<NamespacedRunFlags, "envSecret"> {
-  readonly instances: number;
-  readonly parallel?: number;
-  readonly retries?: number;
-  readonly unreachableTimeout?: number | "never";
-  readonly timeLimit?: number;
-  readonly backfill?: boolean;
-  readonly revocable?: boolean;
-  readonly gracePeriod?: number;
-  readonly priority: number;
-  readonly role?: string;
-  readonly network?: string;
-  readonly upload?: string;
+export interface RunSpecFlags extends FlagsOf<typeof runSpecSettings>, ServiceFlags {
   /** Set by `withUpload`. */
   readonly uploadUri?: string;
 }
@@ -139,14 +123,12 @@ export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial
   const { image, instances, network, parallel, priority, retries, role, timeLimit } = flags;
   const volumes = toMounts(flags);
   const constraints = [...toGpuConstraints(flags), ...toPoolConstraints(flags)].map(
-    ([attribute, operator, value]) => ({
-      attribute,
-      operator,
-      value,
-    }),
+    ([attribute, operator, value]) => ({ attribute, operator, value }),
   );
+  const workload = toWorkloadFields(args, flags);
   return {
-    ...withSecrets(toWorkloadFields(args, flags), flags),
+    ...workload,
+    ...toEnvSecrets(workload, flags),
     ...toGangFields(flags),
     ...toUnreachableStrategy(flags),
     ...(flags.uploadUri !== undefined && { artifacts: [{ uri: flags.uploadUri }] }),
@@ -154,9 +136,7 @@ export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial
     priority,
     ...(flags.backfill === true && { backfill: true }),
     ...(flags.revocable === true && { revocable: true }),
-    ...(flags.gracePeriod !== undefined && { taskKillGracePeriodSeconds: flags.gracePeriod }),
-    ...(parallel === undefined ? {} : { parallel }),
-    ...(role === undefined ? {} : { role }),
+    ...omitUndefined({ taskKillGracePeriodSeconds: flags.gracePeriod, parallel, role }),
     ...(network === undefined ? {} : { networks: [toNetwork(network)] }),
     ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
     ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as RunSpec["restart"] }),
@@ -175,8 +155,4 @@ function toUnreachableStrategy({ unreachableTimeout: timeout }: RunSpecFlags): P
   return {
     unreachableStrategy: timeout === "never" ? "disabled" : { inactiveAfterSeconds: Math.ceil(timeout) },
   };
-}
-
-function withSecrets(run: Partial<RunSpec>, flags: RunSpecFlags): Partial<RunSpec> {
-  return { ...run, ...toEnvSecrets(run, flags) };
 }

@@ -10,15 +10,15 @@ import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJob, type JobView } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { dropVolumesSetting } from "../../flags/definition-files.ts";
-import { type LabelFlags, labelSetting, warnOfUnknownLabels } from "../../flags/label-flags.ts";
+import { labelSetting, warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { toOption } from "../../flags/setting-values.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
 import { defineJob } from "./apply.ts";
-import { type FollowFlags, followSettings } from "./follow.ts";
+import { followSettings } from "./follow.ts";
 import { withJobNetwork } from "./network.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
 import { reportDefiners, reportEarlierSuccesses } from "./notices.ts";
@@ -31,7 +31,7 @@ import {
 } from "./run-spec.ts";
 import { environmentOf, startRun } from "./start-retry.ts";
 
-const definitionSettings: readonly Setting[] = [
+const definitionSettings = [
   ...runSpecSettings,
   labelSetting,
   dropVolumesSetting,
@@ -47,21 +47,15 @@ const definitionSettings: readonly Setting[] = [
     separator: ",",
     parse: (text) => text.trim(),
   },
-];
+] as const satisfies readonly Setting[];
 
-const settings: readonly Setting[] = [
+const settings = [
   { flags: "--name <name>", description: "job name; without a command or image, runs the existing job" },
   ...definitionSettings,
   ...followSettings,
-];
+] as const satisfies readonly Setting[];
 
-interface RunFlags extends FollowFlags, RunSpecFlags, LabelFlags {
-  readonly name?: string;
-  readonly dropVolumes?: boolean;
-  readonly cron?: string;
-  readonly timezone: string;
-  readonly after?: readonly string[];
-}
+type RunFlags = FlagsOf<typeof settings> & RunSpecFlags;
 
 export function addRun(parent: Command): void {
   const command = parent

@@ -10,7 +10,7 @@ import { isActive, type RunDetail, submitRun, throwErrors, waitForRuns } from ".
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { followRun, reportWaitingReason } from "./follow.ts";
@@ -27,7 +27,7 @@ import { fetchLatestRun, resolveIds } from "./targets.ts";
 
 const DEFAULT_NAME = "submission";
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     flags: "--name <name>",
     description: "name in lists and reports; it need not be unique",
@@ -45,14 +45,9 @@ const settings: readonly Setting[] = [
   { flags: "-f, --follow", description: "print the run's output and wait for it; exits with 1 if it fails" },
   ...serviceSettings,
   jsonSetting,
-];
+] as const satisfies readonly Setting[];
 
-interface SubmitFlags extends RunSpecFlags {
-  readonly name?: string;
-  readonly after?: readonly string[];
-  readonly hold?: boolean;
-  readonly follow?: boolean;
-}
+type SubmitFlags = FlagsOf<typeof settings> & RunSpecFlags;
 
 export function addSubmitAndWait(parent: Command): void {
   const command = parent

@@ -5,61 +5,42 @@ import { DEFAULT_IMAGES } from "../../../contract/images/defaults.ts";
 import { KUBERNETES_MIN_NODES_MAX } from "../../../frameworks/kubernetes/api/limits.ts";
 import type { CreateRequest, UpgradeRequest } from "../../../frameworks/kubernetes/api/types.ts";
 import { ADD_ONS, type ExternalEtcd, type ProgramSources } from "../../../frameworks/kubernetes/model.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { parseApiAddress } from "../../flags/common-settings.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "../../flags/settings.ts";
 
-export interface UpgradeFlags extends ServiceFlags {
-  readonly replicas?: "1" | "3";
-  readonly binDir?: string;
-  readonly download?: readonly string[];
-  readonly sha256?: readonly string[];
-  readonly pauseImage?: string;
-  readonly nodeIdleTimeout?: number;
-  readonly minNodes?: number;
-  readonly addOn?: readonly string[];
-  readonly removeAddOn?: readonly string[];
-  readonly timeout: number;
-}
+export type UpgradeFlags = FlagsOf<typeof upgradeSettings> & ServiceFlags;
 
-export interface CreateFlags extends UpgradeFlags {
-  readonly etcdServers?: readonly string[];
-  readonly etcdCa?: string;
-  readonly etcdCert?: string;
-  readonly etcdKey?: string;
-  readonly serviceRange?: string;
-  readonly nodePortRange?: string;
-  readonly server?: string;
-  readonly direct?: boolean;
-}
+export type CreateFlags = FlagsOf<typeof createSettings> & ServiceFlags;
 
 export const TIMEOUT_SECONDS_DEFAULT = 600;
 
-export const timeoutSetting: Setting = {
+export const timeoutSetting = {
   flags: "--timeout <seconds>",
   description: "how long to wait; the change continues afterwards",
   variable: "TEPUI_KUBERNETES_TIMEOUT",
   default: TIMEOUT_SECONDS_DEFAULT,
   parse: wholeNumber(1, 86_400),
-};
+} as const satisfies Setting;
 
-export const serverSetting: Setting = {
+export const serverSetting = {
   flags: "--server <host:port>",
   description: "address for the kubeconfig: any services process, or a TCP load balancer in front of them",
   variable: "TEPUI_KUBERNETES_SERVER",
   defaultText: "the services API's address",
   parse: parseApiAddress,
-};
+} as const satisfies Setting;
 
-export const directSetting: Setting = {
+export const directSetting = {
   flags: "--direct",
   description:
     "let the context connect to one services process, without the local forwarder that reaches any of them",
   variable: "TEPUI_KUBERNETES_DIRECT",
-};
+} as const satisfies Setting;
 
-const changeableSettings: readonly Setting[] = [
+const changeableSettings = [
   {
     flags: "--replicas <n>",
     description: "number of control plane replicas; a new cluster has 1",
@@ -98,9 +79,9 @@ const changeableSettings: readonly Setting[] = [
     separator: ",",
   },
   timeoutSetting,
-];
+] as const satisfies readonly Setting[];
 
-export const upgradeSettings: readonly Setting[] = [
+export const upgradeSettings = [
   ...changeableSettings,
   {
     flags: "--remove-add-on <name>",
@@ -108,9 +89,9 @@ export const upgradeSettings: readonly Setting[] = [
     variable: "TEPUI_KUBERNETES_REMOVE_ADD_ON",
     separator: ",",
   },
-];
+] as const satisfies readonly Setting[];
 
-export const createSettings: readonly Setting[] = [
+export const createSettings = [
   ...changeableSettings,
   {
     flags: "--service-range <range>",
@@ -132,19 +113,18 @@ export const createSettings: readonly Setting[] = [
   { flags: "--etcd-key <path>", description: "key of the client certificate for etcd" },
   serverSetting,
   directSetting,
-];
+] as const satisfies readonly Setting[];
 
 export function toUpgradeRequest(flags: UpgradeFlags): UpgradeRequest {
   const { replicas, pauseImage, nodeIdleTimeout, minNodes } = flags;
-  const [programs, addOns] = [toPrograms(flags), toAddOns(flags)];
-  return {
-    ...(replicas === undefined ? {} : { replicas: replicas === "1" ? 1 : 3 }),
-    ...(programs === undefined ? {} : { programs }),
-    ...(pauseImage === undefined ? {} : { pauseImage }),
-    ...(nodeIdleTimeout === undefined ? {} : { nodeIdleTimeoutMs: nodeIdleTimeout * 1_000 }),
-    ...(minNodes === undefined ? {} : { minNodes }),
-    ...(addOns === undefined ? {} : { addOns }),
-  };
+  return omitUndefined({
+    replicas: replicas === undefined ? undefined : replicas === "1" ? 1 : 3,
+    programs: toPrograms(flags),
+    pauseImage,
+    nodeIdleTimeoutMs: nodeIdleTimeout && nodeIdleTimeout * 1_000,
+    minNodes,
+    addOns: toAddOns(flags),
+  } as const);
 }
 
 export async function toCreateRequest(name: string, flags: CreateFlags): Promise<CreateRequest> {
@@ -154,9 +134,7 @@ export async function toCreateRequest(name: string, flags: CreateFlags): Promise
     name,
     ...(isScoped(flags) ? { namespace: requireNamespace(flags) } : {}),
     ...toUpgradeRequest(flags),
-    ...(etcd === undefined ? {} : { etcd }),
-    ...(serviceRange === undefined ? {} : { serviceRange }),
-    ...(nodePortRange === undefined ? {} : { nodePortRange }),
+    ...omitUndefined({ etcd, serviceRange, nodePortRange }),
   };
 }
 
@@ -178,7 +156,8 @@ function toAddOnName(text: string): string {
 }
 
 function toPrograms({ binDir, download = [], sha256 = [] }: UpgradeFlags): ProgramSources | undefined {
-  const [uris, checksums] = [byProgram("--download", download), byProgram("--sha256", sha256)];
+  const uris = byProgram("--download", download);
+  const checksums = byProgram("--sha256", sha256);
   for (const program of [...uris.keys(), ...checksums.keys()])
     if (!uris.has(program) || !checksums.has(program))
       throw new Error(`${program} needs both --download ${program}=URI and --sha256 ${program}=CHECKSUM`);
@@ -198,12 +177,8 @@ function byProgram(flag: string, pairs: readonly string[]): ReadonlyMap<string, 
   );
 }
 
-async function toEtcd({
-  etcdServers,
-  etcdCa,
-  etcdCert,
-  etcdKey,
-}: CreateFlags): Promise<ExternalEtcd | undefined> {
+async function toEtcd(flags: CreateFlags): Promise<ExternalEtcd | undefined> {
+  const { etcdServers, etcdCa, etcdCert, etcdKey } = flags;
   const files: Record<string, string> = {};
   for (const [name, path] of Object.entries({ ca: etcdCa, cert: etcdCert, key: etcdKey })) {
     if (path === undefined) continue;

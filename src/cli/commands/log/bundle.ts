@@ -7,9 +7,9 @@ import { type LogSource, withLogSource } from "../../../host/log-source/open.ts"
 import { oldestKnownState } from "../../../host/log-tools/log-dir.ts";
 import { jsonSetting } from "../../flags/client-settings.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
-import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
+import { POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
 import { logSetting } from "../../flags/log-source.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { createProgressBar } from "../../output/progress-bar.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { printFindings, runChecks } from "../doctor/doctor.ts";
@@ -20,14 +20,9 @@ const PROGRESS_ENTRIES = 10_000;
 /** The unpacked copy of a source is not redacted, so it must not stay in the cache. */
 const UNCACHED = { isCached: false };
 
-interface CreateFlags {
-  readonly log?: string;
-  readonly from?: LogPosition;
-  readonly to?: LogPosition;
-  readonly master: readonly string[];
-}
+type CreateFlags = FlagsOf<typeof createSettings>;
 
-const createSettings: readonly Setting[] = [
+const createSettings = [
   { ...logSetting, defaultText: "this machine's master" },
   {
     flags: "--from <position>",
@@ -36,7 +31,7 @@ const createSettings: readonly Setting[] = [
   },
   { flags: "--to <position>", description: "where the log ends", parse: parseLogPosition },
   mastersSetting,
-];
+] as const satisfies readonly Setting[];
 
 export function bundleCommand(): Command {
   const create = new Command("create")

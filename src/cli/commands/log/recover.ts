@@ -12,7 +12,7 @@ import {
 } from "../../../host/log-tools/recover.ts";
 import { nodeRandom } from "../../../host/node/random.ts";
 import { parseMembers } from "../../flags/member-addresses.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 import { confirm } from "../../output/confirm.ts";
 import { print } from "../../output/terminal.ts";
 import {
@@ -23,7 +23,7 @@ import {
   withNewClusterSettings,
 } from "./new-cluster.ts";
 
-const settings: readonly Setting[] = [
+const settings = [
   {
     flags: "--data-dir <path>",
     description: "the surviving master's data directory; the master must be stopped",
@@ -42,14 +42,11 @@ const settings: readonly Setting[] = [
     separator: ";",
   },
   { flags: "--yes", description: "skip the confirmation prompt" },
-];
+] as const satisfies readonly Setting[];
 
 type Self = ReturnType<typeof parseMembers>[number];
 
-interface RecoverFlags extends NewClusterFlags {
-  readonly compare?: readonly string[];
-  readonly yes?: boolean;
-}
+type RecoverFlags = FlagsOf<typeof settings> & NewClusterFlags;
 
 export function recoverCommand(): Command {
   const command = new Command("recover").description(

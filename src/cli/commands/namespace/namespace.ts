@@ -10,6 +10,7 @@ import {
 } from "../../../access/workload-policy.ts";
 import type { Call, RouteName } from "../../../contract/calls/route-request.ts";
 import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../contract/namespace-listing.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { fetchTasks } from "../../client/tasks.ts";
@@ -17,12 +18,8 @@ import { type OperatorFlags, operatorSettings, serviceSettings } from "../../fla
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { maxPrioritySetting } from "../../flags/priority-flags.ts";
 import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
-import { type Setting, validated, withSettings } from "../../flags/settings.ts";
-import {
-  changedTimeLimits,
-  type NamespaceTimeFlags,
-  namespaceTimeSettings,
-} from "../../flags/time-limit-flags.ts";
+import { type FlagsOf, type Setting, validated, withSettings } from "../../flags/settings.ts";
+import { changedTimeLimits, namespaceTimeSettings } from "../../flags/time-limit-flags.ts";
 import { yesSetting } from "../../output/confirm.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
@@ -65,7 +62,7 @@ const removeSettings: readonly Setting[] = [
   ...new Set([...serviceSettings, ...operatorSettings]),
 ];
 
-const changeSettings: readonly Setting[] = [
+const changeSettings = [
   {
     flags: "--guarantee <amounts>",
     description:
@@ -99,7 +96,7 @@ const changeSettings: readonly Setting[] = [
   ),
   ruleSetting("deny", "deny a rule of the workload policy, or remove values from it"),
   ...operatorSettings,
-];
+] as const satisfies readonly Setting[];
 
 const memberSettings = MEMBER_ROLES.map(
   (role): Setting => ({
@@ -119,15 +116,7 @@ const roleSetting: Setting = {
   default: "developer",
 };
 
-interface ChangeFlags extends OperatorFlags, NamespaceTimeFlags {
-  readonly maxPriority?: number | "none";
-  readonly guarantee?: Amounts;
-  readonly limit?: Amounts;
-  readonly force?: boolean;
-  readonly max?: readonly string[];
-  readonly allow?: readonly string[];
-  readonly deny?: readonly string[];
-}
+type ChangeFlags = FlagsOf<typeof changeSettings>;
 
 type CreateFlags = ChangeFlags & { readonly adopt?: boolean } & {
   readonly [Role in MemberRole]?: readonly string[];
@@ -189,14 +178,14 @@ export function namespaceCommand(): Command {
   return command;
 }
 
-function ruleSetting(name: "allow" | "deny", description: string): Setting {
+function ruleSetting<Name extends "allow" | "deny">(name: Name, description: string) {
   return {
     flags: `--${name} <rule[=value,...]>`,
     description: `${description}; can be repeated`,
     variable: `TEPUI_NAMESPACE_${name.toUpperCase()}`,
     separator: ";",
-    parse: (text) => validated(text, parseRuleFlag),
-  };
+    parse: (text: string) => validated(text, parseRuleFlag),
+  } as const;
 }
 
 function parseAmountsOrNone(text: string): Amounts {
@@ -232,17 +221,10 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
 }
 
 async function update(name: string, flags: ChangeFlags): Promise<void> {
+  const { guarantee, limit, max, allow, deny, defaultTimeLimit, maxTimeLimit, maxPriority } = flags;
   if (
-    [
-      flags.guarantee,
-      flags.limit,
-      flags.max,
-      flags.allow,
-      flags.deny,
-      flags.defaultTimeLimit,
-      flags.maxTimeLimit,
-      flags.maxPriority,
-    ].every((flag) => flag === undefined)
+    (guarantee ?? limit ?? max ?? allow ?? deny ?? defaultTimeLimit ?? maxTimeLimit ?? maxPriority) ===
+    undefined
   )
     throw new Error(
       "specify --guarantee, --limit, --max, --default-time-limit, --max-time-limit, --max-priority, --allow or --deny",
@@ -272,8 +254,7 @@ function changesOf(policy: WorkloadPolicy, flags: ChangeFlags): NamespaceChanges
       ...(max && { max: changedMaxima(policy.max ?? {}, max) }),
     },
     force,
-    ...(guarantee === undefined ? {} : { guarantees: guarantee }),
-    ...(limit === undefined ? {} : { limits: limit }),
+    ...omitUndefined({ guarantees: guarantee, limits: limit }),
   };
 }
 

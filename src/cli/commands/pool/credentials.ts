@@ -3,15 +3,13 @@
 import { parseInvitation } from "../../../host/tls/invitation.ts";
 import { callLeader, clusterTarget } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { type CloudInitFlags, cloudInitSettings, userDataFor } from "../install/cloud-settings.ts";
+import { cloudInitSettings, userDataFor } from "../install/cloud-settings.ts";
 
-interface InviteFlags extends OperatorFlags, CloudInitFlags {
-  readonly address?: readonly string[];
-}
+type InviteFlags = FlagsOf<typeof inviteSettings> & OperatorFlags;
 
-export const inviteSettings: readonly Setting[] = [
+export const inviteSettings = [
   {
     flags: "--address <host:port,...>",
     description:
@@ -20,7 +18,7 @@ export const inviteSettings: readonly Setting[] = [
     separator: ",",
   },
   ...cloudInitSettings,
-];
+] as const satisfies readonly Setting[];
 
 export async function invite(name: string, flags: InviteFlags): Promise<void> {
   const toUserData = userDataFor(flags);

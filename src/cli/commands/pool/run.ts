@@ -4,24 +4,18 @@ import { randomUUID } from "node:crypto";
 import { access, constants, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { runPool } from "../../../contract/pools/runner.ts";
-import type { LogLevel } from "../../../host/logging/levels.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
 import { CLOUD_PROGRAM_SECONDS_DEFAULT, CLOUD_PROGRAM_SECONDS_MAX } from "../../../host/pools/limits.ts";
 import { callLeader, clusterTarget, fetchAnyStatus, findLeader } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
-import { logSettings } from "../../flags/common-settings.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import { loggingOf, logSettings } from "../../flags/common-settings.ts";
+import { type FlagsOf, type Setting, wholeNumber } from "../../flags/settings.ts";
 import { watchShutdown } from "../daemons/shutdown.ts";
-import { type InstallFlags, installSettings, toInstallOptions } from "../install/cloud-settings.ts";
+import { installSettings, toInstallOptions } from "../install/cloud-settings.ts";
 
-export interface RunFlags extends OperatorFlags, InstallFlags {
-  readonly program?: string;
-  readonly programTimeout: number;
-  readonly logLevel: LogLevel;
-  readonly logFormat: "json" | "text";
-}
+export type RunFlags = FlagsOf<typeof runSettings> & OperatorFlags;
 
-export const runSettings: readonly Setting[] = [
+export const runSettings = [
   {
     flags: "--program <path>",
     description: "the program that creates, deletes and lists the machines; required",
@@ -34,7 +28,7 @@ export const runSettings: readonly Setting[] = [
   },
   ...installSettings,
   ...logSettings,
-];
+] as const satisfies readonly Setting[];
 
 export async function run(pool: string, flags: RunFlags): Promise<void> {
   const shutdown = watchShutdown();
@@ -51,11 +45,7 @@ export async function run(pool: string, flags: RunFlags): Promise<void> {
   // The other subcommands start faster without these.
   const { createLogger } = await import("../../../host/logging/pino-logger.ts");
   const { programCloud } = await import("../../../host/pools/cloud-program.ts");
-  const logger = await createLogger({
-    level: flags.logLevel,
-    name: `pool ${pool}`,
-    pretty: flags.logFormat === "text",
-  });
+  const logger = await createLogger(loggingOf(flags, `pool ${pool}`));
   const calls = new AbortController();
   const bounds = { timeoutMs: flags.programTimeout * 1_000, signal: calls.signal };
   const invite = (machine: string) =>

@@ -6,7 +6,7 @@ import { EXIT } from "../../../host/exit-codes.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
-import type { Setting } from "../../flags/settings.ts";
+import type { FlagsOf, Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchCanaries } from "./canaries.ts";
 import { DeploymentFollower } from "./following/follower.ts";
@@ -16,9 +16,12 @@ import { undefinedIfNotFound } from "./progress.ts";
 
 const MS_PER_SECOND = 1_000;
 
-export const forceSetting: Setting = { flags: "--force", description: "cancel conflicting deployments" };
+export const forceSetting = {
+  flags: "--force",
+  description: "cancel conflicting deployments",
+} as const satisfies Setting;
 
-export const followSettings: readonly Setting[] = [
+export const followSettings = [
   { flags: "-d, --detach", description: "return without waiting for the deployment to complete" },
   {
     flags: "--rollback-after <time>",
@@ -26,14 +29,10 @@ export const followSettings: readonly Setting[] = [
     parse: parseSeconds,
   },
   forceSetting,
-];
+] as const satisfies readonly Setting[];
 
-export interface FollowFlags extends ServiceFlags {
-  readonly detach?: boolean;
-  /** Seconds. */
-  readonly rollbackAfter?: number;
-  readonly force?: boolean;
-}
+/** `rollbackAfter` is in seconds. */
+export type FollowFlags = FlagsOf<typeof followSettings> & ServiceFlags;
 
 /**
  * @param endsAt returns the canaries at which the wait ends, or none to keep waiting

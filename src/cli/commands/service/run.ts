@@ -11,7 +11,7 @@ import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports
 import { SHARED_VOLUMES_LABEL } from "../../../frameworks/shared/definitions/one-writer.ts";
 import type { Container, Network } from "../../../frameworks/shared/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
-import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
+import { autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { dropVolumesSetting } from "../../flags/definition-files.ts";
@@ -24,23 +24,17 @@ import {
   validateHealthFlags,
 } from "../../flags/health-flags.ts";
 import { type HostFlags, hostOptions, withHostLabels } from "../../flags/host-flags.ts";
-import { type LabelFlags, labelSetting } from "../../flags/label-flags.ts";
+import { labelSetting } from "../../flags/label-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { toPoolConstraints } from "../../flags/pool-flags.ts";
 import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
-import { type SecretFlags, toEnvSecrets } from "../../flags/secret-flags.ts";
-import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
-import {
-  sizeSettings,
-  toDockerSpec,
-  toMounts,
-  toWorkloadFields,
-  type WorkloadFlags,
-} from "../../flags/workload-flags.ts";
+import { toEnvSecrets } from "../../flags/secret-flags.ts";
+import { type FlagsOf, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { sizeSettings, toDockerSpec, toMounts, toWorkloadFields } from "../../flags/workload-flags.ts";
 import { secretSetting } from "../task/run-namespace.ts";
 import { applyItems } from "./apply.ts";
-import { type FollowFlags, followSettings } from "./follow-deployment.ts";
+import { followSettings } from "./follow-deployment.ts";
 import { networksOfRun } from "./network.ts";
 
 const INSTANCES_MAX = 1_000_000;
@@ -72,7 +66,7 @@ const SERVICE_NETWORK = {
     "the current network of an existing service; with --image, cluster if every agent can join it, or else bridge; otherwise host",
 };
 
-const settings: readonly Setting[] = [
+const settings = [
   { flags: "--name <name>", description: "service name or path, such as shop/web" },
   {
     flags: "-n, --instances <n>",
@@ -88,10 +82,11 @@ const settings: readonly Setting[] = [
   ...autoscalingSettings,
   { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   ...sizeSettings("instance"),
-  ...portSettings.map((setting) =>
-    setting.flags.startsWith("--network ")
-      ? { ...setting, ...SERVICE_NETWORK }
-      : { ...setting, description: SERVICE_PUBLISH },
+  ...portSettings.map(
+    (setting): Setting =>
+      setting.flags.startsWith("--network ")
+        ? { ...setting, ...SERVICE_NETWORK }
+        : { ...setting, description: SERVICE_PUBLISH },
   ),
   {
     flags: "--ingress",
@@ -102,7 +97,9 @@ const settings: readonly Setting[] = [
     flags: "--health-path <path>",
     description: "HTTP health check: GET this path on the first port; status 200 to 399 means healthy",
   },
-  ...healthSettings.map((setting) => SERVICE_HEALTH.find(({ flags }) => flags === setting.flags) ?? setting),
+  ...healthSettings.map(
+    (setting): Setting => SERVICE_HEALTH.find(({ flags }) => flags === setting.flags) ?? setting,
+  ),
   { flags: "--no-healthcheck", description: "ignore the image's HEALTHCHECK" },
   // App definitions cannot set a hostname.
   ...containerSettings.filter(({ flags }) => !flags.startsWith("--hostname")),
@@ -128,33 +125,12 @@ const settings: readonly Setting[] = [
   ...followSettings,
   ...serviceSettings,
   jsonSetting,
-];
+] as const satisfies readonly Setting[];
 
 /** Short, because a deployment waits for the first successful check. */
 const FIRST_CHECK_SECONDS = 1;
 
-interface RunFlags
-  extends FollowFlags,
-    PortFlags,
-    WorkloadFlags,
-    HealthFlags,
-    AutoscalingFlags,
-    HostFlags,
-    LabelFlags,
-    SecretFlags {
-  readonly sharedVolumes?: boolean;
-  readonly members?: boolean;
-  readonly dropVolumes?: boolean;
-  readonly name?: string;
-  readonly instances?: number;
-  readonly healthPath?: string;
-  readonly healthcheck?: boolean;
-  readonly ingress?: boolean;
-  readonly role?: string;
-  readonly priority?: number;
-  readonly minHealthy?: number;
-  readonly dryRun?: boolean;
-}
+type RunFlags = FlagsOf<typeof settings> & PortFlags & HealthFlags & HostFlags;
 
 export function addRun(parent: Command): void {
   const command = parent
@@ -208,14 +184,12 @@ export function toAppDefinition(
   const app = {
     id: name,
     ...toWorkloadFields(args, flags),
-    ...(instances === undefined ? {} : { instances }),
+
     ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
     ...((flags.gpuType ?? flags.pool) && {
       constraints: [...toGpuConstraints(flags), ...toPoolConstraints(flags)],
     }),
-    ...(role === undefined ? {} : { role }),
-    ...(priority === undefined ? {} : { priority }),
-    ...omitUndefined({ autoscaling: toAutoscaling(flags) }),
+    ...omitUndefined({ instances, role, priority, autoscaling: toAutoscaling(flags) }),
     ...toHealthChecks(flags),
     ...toLabels(flags),
     ...(flags.image === undefined && isHostNetwork(networks)

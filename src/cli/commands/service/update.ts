@@ -26,15 +26,15 @@ import { createServicesClient } from "../../client/services.ts";
 import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
-import { addVolume, parseVolumeDriver } from "../../flags/container-flags.ts";
+import { parseVolume, parseVolumeDriver } from "../../flags/container-flags.ts";
 import { type GpuFlags, gpuSettings, toGpuConstraints } from "../../flags/gpu-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
 import { type HostFlags, hostOptions, withHostLabels } from "../../flags/host-flags.ts";
-import { addPair, type Pair, warnOfUnknownLabels } from "../../flags/label-flags.ts";
+import { type Pair, parsePair, warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { poolSetting, toPoolConstraints } from "../../flags/pool-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { type SecretFlags, toEnvSecrets } from "../../flags/secret-flags.ts";
-import { positiveNumber, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { positiveNumber, repeatable, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
 import { printNotice } from "../../output/terminal.ts";
@@ -90,12 +90,9 @@ export function addUpdate(parent: Command): void {
     .option("--mem <size>", "memory per instance, in MB or as in 4G", megabytes)
     .option(prioritySetting.flags, prioritySetting.description, prioritySetting.parse)
     .option(minHealthySetting.flags, minHealthySetting.description, minHealthySetting.parse)
-    .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)
-    .option<unknown[]>(secretSetting.flags, secretSetting.description, (text, all = []) => [
-      ...all,
-      secretSetting.parse?.(text, undefined),
-    ])
-    .option("--env-rm <name>", "remove an environment variable; can be repeated", addName)
+    .option("-e, --env <name=value>", "set an environment variable; can be repeated", repeatable(parsePair))
+    .option(secretSetting.flags, secretSetting.description, repeatable(secretSetting.parse))
+    .option("--env-rm <name>", "remove an environment variable; can be repeated", repeatable(String))
     .option(
       configFileSetting.flags,
       "add or replace a config file, as FILE:/path/in/the/container[:MODE]; can be repeated",
@@ -104,35 +101,31 @@ export function addUpdate(parent: Command): void {
     .option(
       "--config-file-rm <path>",
       "remove the config file at this container path; can be repeated",
-      addName,
+      repeatable(String),
     )
     .option(
       "-v, --volume <mount>",
       "mount a named volume or an agent path, as SOURCE:/container/path[:ro]; can be repeated",
-      addVolume,
+      repeatable(parseVolume),
     )
     .option(
       "--volume-rm <path>",
       "unmount the volume at this container path and keep its data; can be repeated",
-      addName,
+      repeatable(String),
     )
     .option(
       "--volume-driver <driver>",
       "local or rbd, for the named volumes of -v, or else for all",
       parseVolumeDriver,
     )
-    .option("--label <name=value>", "set a label; can be repeated", addPair)
-    .option("--label-rm <name>", "remove a label; can be repeated", addName);
+    .option("--label <name=value>", "set a label; can be repeated", repeatable(parsePair))
+    .option("--label-rm <name>", "remove a label; can be repeated", repeatable(String));
   for (const { flags, description, parse } of [...gpuSettings, poolSetting, ...autoscalingSettings])
     command.option<unknown>(flags, description, parse);
   command.option("--no-pool", "stop asking for a pool");
   for (const option of hostOptions()) command.addOption(option);
   command.option("--no-autoscaling", "turn autoscaling off and keep the current number of instances");
   withSettings(command, [...followSettings, ...serviceSettings, jsonSetting]).action(update);
-}
-
-function addName(name: string, names: readonly string[] = []): readonly string[] {
-  return [...names, name];
 }
 
 async function update(

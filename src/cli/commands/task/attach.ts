@@ -6,7 +6,7 @@ import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { type ClusterTask, fetchTasks, findReachableTask } from "../../client/tasks.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type OperatorFlags, plainSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { validated, withSettings } from "../../flags/settings.ts";
 import { printNoticeOnNewLine } from "../../output/terminal.ts";
@@ -34,7 +34,7 @@ export function attachCommand(): Command {
         default: "ctrl-p,ctrl-q",
         parse: (text) => validated(text, parseDetachKeys),
       },
-      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+      ...plainSettings,
     ]),
   ).action(attach);
 }

@@ -12,7 +12,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import type { ClusterTask } from "../../client/tasks.ts";
-import { operatorSettings } from "../../flags/client-settings.ts";
+import { plainSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
 import { type CopyFlags, findTasksToCopy } from "./cp-tasks.ts";
@@ -37,7 +37,7 @@ export function cpCommand(): Command {
         defaultText: "all, each into a directory named after its index",
         parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
       },
-      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+      ...plainSettings,
     ]),
   ).action(copy);
 }

@@ -6,9 +6,9 @@ import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { fetchTasks } from "../../client/tasks.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type OperatorFlags, plainSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { repeatable, type Setting, withSettings } from "../../flags/settings.ts";
 import { startSession } from "./container-session.ts";
 import { assertTerminal, windowSize, withLocalTerminal } from "./local-terminal.ts";
 import { findInstance } from "./ready-instance.ts";
@@ -22,10 +22,10 @@ export interface SessionFlags {
 
 type ExecFlags = SessionFlags & OperatorFlags & { readonly workdir?: string };
 
-export const sessionSettings: readonly Setting[] = [
+export const sessionSettings = [
   { flags: "-i, --interactive", description: "forward standard input" },
   { flags: "-t, --tty", description: "allocate a pseudo-terminal" },
-];
+] as const satisfies readonly Setting[];
 
 export function execCommand(): Command {
   const command = new Command("exec")
@@ -42,18 +42,18 @@ export function execCommand(): Command {
       {
         flags: "-e, --env <name=value>",
         description: "set an additional environment variable; repeatable",
-        parse: parseVariable,
+        parse: repeatable(parseVariable),
       },
       { flags: "-u, --user <name>", description: "user to run as in the container" },
       { flags: "-w, --workdir <path>", description: "working directory; requires sh in the container" },
-      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+      ...plainSettings,
     ]),
   ).action(exec);
 }
 
-function parseVariable(text: string, before: unknown): readonly string[] {
+function parseVariable(text: string): string {
   if (!/^[^=]+=/.test(text)) throw new InvalidArgumentError("It must be NAME=value.");
-  return [...(Array.isArray(before) ? before : []), text];
+  return text;
 }
 
 async function exec(taskName: string, args: readonly string[], flags: ExecFlags): Promise<void> {

@@ -19,7 +19,7 @@ import {
   findTask,
   matchTasks,
 } from "../../client/tasks.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type OperatorFlags, plainSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -60,7 +60,7 @@ export function logsCommand(): Command {
       },
       { flags: "--stderr", description: "print only standard error" },
       { flags: "--raw", description: "do not escape control characters on a terminal" },
-      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+      ...plainSettings,
     ]),
   ).action(logs);
 }

@@ -12,17 +12,17 @@ import { type ClusterTarget, callLeader, electionTarget } from "../../client/mas
 import { isInScope, type NamespaceFlags } from "../../flags/namespace-scope.ts";
 import type { Setting } from "../../flags/settings.ts";
 
-export const secretSetting: Setting = {
+export const secretSetting = {
   flags: "--env-secret <variable=name>",
   description: "set an environment variable to a secret of the namespace; can be repeated",
   separator: ",",
-  parse(text) {
-    const [, variable, name] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+  parse(text): readonly [variable: string, name: string] {
+    const [, variable = "", name] = /^([^=]+)=(.+)$/.exec(text) ?? [];
     if (name === undefined)
       throw new InvalidArgumentError("It must be VARIABLE=NAME, such as TOKEN=api-token.");
-    return [variable?.trim(), name.trim()];
+    return [variable.trim(), name.trim()];
   },
-};
+} as const satisfies Setting;
 
 export interface NamespacedRunFlags extends NamespaceFlags {
   readonly master: readonly string[];

@@ -14,6 +14,7 @@ import {
   type TaskStatus,
 } from "../../../frameworks/sdk/index.ts";
 import { isLostLaunch } from "../../../frameworks/sdk/tasks/run-tasks.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { gpuDefaults } from "../../../kernel/agents/gpu-defaults.ts";
 import { nameAmong } from "../../../kernel/agents/name.ts";
@@ -21,7 +22,6 @@ import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/laun
 import { noAgentCanJoin } from "../../../placement/networks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import {
-  type ContainerFlags,
   containerSettings,
   toContainerFields,
   toNamedVolumes,
@@ -35,28 +35,17 @@ import {
   toHealthCheck,
   validateHealthFlags,
 } from "../../flags/health-flags.ts";
-import { withNamespace } from "../../flags/namespace-scope.ts";
-import {
-  formatHostPorts,
-  type PortFlags,
-  PortNotices,
-  portSettings,
-  toPortFields,
-} from "../../flags/port-flags.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
+import { formatHostPorts, PortNotices, portSettings } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type FlagsOf, repeatable, type Setting, withSettings } from "../../flags/settings.ts";
 import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
 import { sizeSettings } from "../../flags/workload-flags.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { PendingNotices } from "../explain/pending-notices.ts";
-import { type SessionFlags, sessionSettings } from "./exec.ts";
+import { sessionSettings } from "./exec.ts";
 import { assertTerminal, windowSize } from "./local-terminal.ts";
-import {
-  type NamespacedRunFlags,
-  secretSetting,
-  toSecretFields,
-  withNamespaceDefaults,
-} from "./run-namespace.ts";
+import { secretSetting, toSecretFields, withNamespaceDefaults } from "./run-namespace.ts";
 import { RunSession } from "./run-session.ts";
 import { TaskOutput } from "./task-output.ts";
 import { requireOwnVolumes } from "./volume-owners.ts";
@@ -81,7 +70,7 @@ const EXIT_STATES: ReadonlySet<TaskStatus["state"]> = new Set([
   "TASK_KILLED",
 ]);
 
-const settings: readonly Setting[] = [
+const settings = [
   mastersSetting,
   { flags: "--name <name>", description: "name of the task", default: "run" },
   ...sizeSettings("task", SIZE_DEFAULT),
@@ -116,24 +105,16 @@ const settings: readonly Setting[] = [
     description:
       "file to fetch into the sandbox before the task starts (an http or https URL, or an absolute path on the agent); " +
       "archives are extracted; can be repeated",
-    parse: (text, before) => [...(Array.isArray(before) ? before : []), text.trim()],
+    parse: repeatable((text) => text.trim()),
   },
   ...containerSettings,
   secretSetting,
   ...healthSettings,
-];
+] as const satisfies readonly Setting[];
 
-export interface RunFlags extends NamespacedRunFlags, PortFlags, ContainerFlags, SessionFlags {
-  readonly detach?: boolean;
-  readonly master: readonly string[];
-  readonly name: string;
+export interface RunFlags extends Omit<FlagsOf<typeof settings>, keyof HealthFlags>, NamespaceFlags {
   readonly cpus: number;
   readonly mem: number;
-  readonly role: string;
-  readonly priority: number;
-  readonly timeLimit?: number;
-  readonly user?: string;
-  readonly uri?: readonly string[];
 }
 
 export function runCommand(): Command {
@@ -372,24 +353,19 @@ function exitCode(status: TaskStatus): number {
 
 function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): TaskRequest {
   const [only] = args;
+  const { name, cpus, mem, gpus, gpuType, pool, priority, timeLimit, image, network, user } = flags;
   return {
     id,
-    name: flags.name,
-    cpus: flags.cpus,
-    mem: flags.mem,
-    ...(flags.gpus === undefined ? {} : { gpus: flags.gpus }),
-    ...(flags.gpuType === undefined ? {} : { gpuType: flags.gpuType }),
-    ...(flags.pool === undefined ? {} : { pool: flags.pool }),
-    priority: flags.priority,
-    ...(flags.timeLimit === undefined ? {} : { timeLimitSeconds: flags.timeLimit }),
+    name,
+    cpus,
+    mem,
+    priority,
     command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
-    ...(flags.image === undefined ? {} : { image: flags.image, resolvesTag: true }),
     // On the host's network, every port that the container opens would be public.
-    ...(flags.image === undefined ? {} : { network: "bridge" }),
-    ...toPortFields(flags),
+    ...(image === undefined ? {} : { image, resolvesTag: true, network: "bridge" }),
+    ...omitUndefined({ gpus, gpuType, pool, timeLimitSeconds: timeLimit, user }),
+    ...omitUndefined({ network, ports: flags.publish, uris: flags.uri }),
     ...toSecretFields(flags),
-    ...(flags.user === undefined ? {} : { user: flags.user }),
-    ...(flags.uri === undefined ? {} : { uris: flags.uri }),
     namedVolumes: toNamedVolumes(flags),
   };
 }

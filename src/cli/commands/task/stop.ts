@@ -8,7 +8,7 @@ import { agentClient } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type OperatorFlags, plainSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
@@ -27,7 +27,7 @@ export function stopCommand(): Command {
   return withNamespace(
     withSettings(command, [
       { flags: "--now", description: "kill immediately with SIGKILL, without a grace period" },
-      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+      ...plainSettings,
     ]),
   ).action(stop);
 }

@@ -80,6 +80,7 @@ const flags = {
   healthRetries: 3,
   healthTimeout: 5,
   healthStartPeriod: 0,
+  healthcheck: true,
 };
 
 test("converts flags to a containerized app with a host port mapping", () => {

@@ -31,6 +31,7 @@ const flags: OfferFlags = {
   roleSorter: "drf",
   frameworkSorter: "random",
   offerTimeout: 0,
+  preemption: DEFAULT_POLICY.preemption,
   preemptionNotice: 1,
   allocationInterval: 0.5,
   filterGpuResources: "false",
@@ -69,10 +70,7 @@ test("disables optimistic offers by default, and accepts fractional and zero sec
   expect(policyFromFlags(flags).optimisticAfterMs).toBeNull();
   expect(policyFromFlags({ ...flags, optimisticOffersAfter: 0 }).optimisticAfterMs).toBe(0);
   expect(policyFromFlags({ ...flags, optimisticOffersAfter: 2.5 }).optimisticAfterMs).toBe(2_500);
-  const parse = offerSettings.find(({ flags: syntax }) =>
-    syntax.startsWith("--optimistic-offers-after"),
-  )?.parse;
-  expect(["0", "2.5", "60"].map((text) => parse?.(text, undefined))).toEqual([0, 2.5, 60]);
-  for (const text of ["-1", "soon", "", "1e9"])
-    expect(() => parse?.(text, undefined), text).toThrow("from 0 to");
+  const parse = offerSettings.find((each) => each.flags === "--optimistic-offers-after <seconds>")?.parse;
+  expect(["0", "2.5", "60"].map((text) => parse?.(text))).toEqual([0, 2.5, 60]);
+  for (const text of ["-1", "soon", "", "1e9"]) expect(() => parse?.(text), text).toThrow("from 0 to");
 });
