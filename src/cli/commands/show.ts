@@ -1,14 +1,16 @@
 // The `show` subcommand of the groups whose objects come from a list.
-import type { Command } from "commander";
+import type { Command, Option } from "commander";
 import { isObject } from "../../kernel/is-object.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
-import { print, printJson } from "../output/terminal.ts";
+import { type Setting, withSettings } from "../flags/settings.ts";
+import { printResult } from "../output/terminal.ts";
 
 interface Listing<Item, Flags> {
   /** Such as `volume`. */
   readonly noun: string;
   readonly description: string;
   readonly argument: readonly [name: string, description: string];
+  readonly options?: readonly Option[];
   fetch(flags: Flags): Promise<readonly Item[]>;
   namesOf(item: Item): readonly string[];
   /** Converts the argument to one of the items' names. */
@@ -19,19 +21,19 @@ interface Listing<Item, Flags> {
   fieldsOf?(item: Item): object;
 }
 
-/** The caller adds the settings. */
 export function addShow<Item extends object, Flags extends { readonly json?: boolean }>(
   group: Command,
+  settings: readonly Setting[],
   listing: Listing<Item, Flags>,
 ): Command {
-  return group
-    .command("show")
+  const command = group.command("show");
+  for (const option of listing.options ?? []) command.addOption(option);
+  return withSettings(command, settings)
     .description(listing.description)
     .argument(listing.argument[0], listing.argument[1])
     .action(async (name: string, flags: Flags) => {
       const item = findItem(name.trim(), await listing.fetch(flags), listing, `see tepui ${group.name()} ls`);
-      if (flags.json === true) printJson(item);
-      else print(fieldLines(listing.fieldsOf?.(item) ?? item));
+      printResult(flags, item, fieldLines(listing.fieldsOf?.(item) ?? item));
     });
 }
 

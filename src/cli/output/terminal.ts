@@ -67,6 +67,26 @@ export function printJson(value: unknown, options: JsonOptions = {}): void {
   write(`${escapeJson(JSON.stringify(value, replacer, indent))}\n`, process.stdout);
 }
 
+export interface OutputFlags {
+  readonly json?: boolean | undefined;
+}
+
+/** The result of a command, in both output formats. */
+export interface CommandResult {
+  readonly json: object;
+  readonly lines: readonly string[];
+}
+
+/** Prints the value with `--json`, and otherwise the text. */
+export function printResult(flags: OutputFlags, value: unknown, text: Line | readonly Line[]): void {
+  if (flags.json === true) printJson(value);
+  else print(text);
+}
+
+export function printUnlessJson(flags: OutputFlags, ...lines: readonly Line[]): void {
+  if (flags.json !== true) print(lines);
+}
+
 export interface JsonOptions {
   readonly replacer?: (this: unknown, key: string, value: unknown) => unknown;
   /** 0 for one line. */

@@ -16,8 +16,7 @@ import { withFiles } from "../../flags/definition-files.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
-import type { CommandResult } from "../../output/result.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { type CommandResult, print, printJson, printNotice } from "../../output/terminal.ts";
 import { type JobPlan, prepareJobs, reportJobs, sendJobs } from "../job/apply.ts";
 import {
   type ApplyFlags,

@@ -3,8 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fetchApplication, sendRemoval } from "../../../host/definitions/releases.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { confirmDeletion } from "../../output/confirm.ts";
-import { printResult } from "../../output/result.ts";
-import { printNotice } from "../../output/terminal.ts";
+import { printNotice, printResult } from "../../output/terminal.ts";
 import type { FollowFlags } from "../service/follow-deployment.ts";
 import { POLL_MS } from "../service/following/follower.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
@@ -24,17 +23,17 @@ export async function remove(id: string, flags: RemoveFlags): Promise<void> {
   const deleted = volumes === true ? names.map((name) => `volume ${name}`) : [];
   if (flags.dryRun === true) {
     const lines = [...changeLines(plan), ...deleted.map((each) => `- ${each} will be deleted`)];
-    return printResult({ json: { ...plan, volumes: volumes === true ? names : [] }, lines }, flags);
+    return printResult(flags, { ...plan, volumes: volumes === true ? names : [] }, lines);
   }
   // A pipeline that removes a preview has asked for its volumes by the flag.
   if (deleted.length > 0 && process.stdin.isTTY) await confirmDeletion(deleted, flags);
   const response = await sendRemoval(client, id, { volumes });
-  if (flags.detach === true) return printResult({ json: response, lines: [`${id} is being removed`] }, flags);
+  if (flags.detach === true) return printResult(flags, response, `${id} is being removed`);
   await waitUntilGone(client, id);
   for (const name of volumes === true ? [] : names)
     printNotice(`retained named volume ${name}; to delete it and its data, run: tepui volume rm ${name}`);
   const lines = [`${id} is removed`, ...(response.volumes ?? []).map((name) => `volume ${name} is deleted`)];
-  printResult({ json: response, lines }, flags);
+  printResult(flags, response, lines);
 }
 
 async function waitUntilGone(client: ServicesClient, id: string): Promise<void> {

@@ -4,8 +4,7 @@ import { previewLines } from "../../../host/definitions/preview.ts";
 import { sendRollback } from "../../../host/definitions/releases.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { createServicesClient } from "../../client/services.ts";
-import { printResult } from "../../output/result.ts";
-import { print } from "../../output/terminal.ts";
+import { print, printResult } from "../../output/terminal.ts";
 import type { FollowFlags } from "../service/follow-deployment.ts";
 import { followRelease, followServices, releaseLine } from "./follow.ts";
 
@@ -21,7 +20,7 @@ export async function rollback(id: string, flags: RollbackFlags): Promise<void> 
   const target =
     plan.restores === undefined ? "what ran before its unfinished release" : `release ${plan.restores}`;
   const lines = [`${id} will return to ${target}`, ...changeLines(plan)];
-  if (flags.dryRun === true) return printResult({ json: plan, lines }, flags);
+  if (flags.dryRun === true) return printResult(flags, plan, lines);
   if (flags.json !== true) print(lines);
   // With the number, a release that finishes in between cannot change the target.
   const response = await sendRollback(client, id, { to: plan.restores, force });
@@ -29,7 +28,7 @@ export async function rollback(id: string, flags: RollbackFlags): Promise<void> 
   // The rollback of an unfinished release ends that release, and starts no other.
   if (release?.status === "rolled-back") await followServices(client, release, flags);
   else if (release !== undefined) ({ release } = await followRelease(client, release, flags));
-  printResult({ json: { ...response, release }, lines: release ? [releaseLine(release)] : [] }, flags);
+  printResult(flags, { ...response, release }, release ? releaseLine(release) : []);
 }
 
 export function changeLines({ changes }: ReleaseResponse): readonly string[] {

@@ -4,7 +4,7 @@ import { EXIT } from "../../../host/exit-codes.ts";
 import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printResult } from "../../output/terminal.ts";
 
 export function canICommand(): Command {
   const command = new Command("can-i")
@@ -18,10 +18,7 @@ export function canICommand(): Command {
 async function canI(args: readonly string[], flags: OperatorFlags): Promise<void> {
   const words = args.flatMap((word) => word.trim().split(/\s+/));
   const decision = await callLeader(clusterTarget(flags), "POST /tepui/v1/can-i", { body: { words } });
-  if (flags.json === true) printJson(decision);
-  else {
-    const principal = decision.name === null ? "an anonymous user" : decision.name;
-    print(`${decision.isAllowed ? "yes" : "no"}, as ${principal}: ${decision.reason}`);
-  }
+  const principal = decision.name ?? "an anonymous user";
+  printResult(flags, decision, `${decision.isAllowed ? "yes" : "no"}, as ${principal}: ${decision.reason}`);
   if (!decision.isAllowed) process.exitCode = EXIT.failed;
 }

@@ -7,8 +7,8 @@ import { pushAll } from "../../../kernel/lists.ts";
 import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printList } from "../../output/table.ts";
+import { printResult } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
 
 const DAY_MS = 86_400_000;
@@ -20,7 +20,13 @@ export function certificatesCommand(): Command {
   withSettings(command.command("list"), operatorSettings)
     .description("list the certificates that clients have presented, and revoked ones")
     .action(list);
-  withSettings(showCommand(command), operatorSettings);
+  addShow(command, operatorSettings, {
+    noun: "certificate",
+    description: "show a client certificate's role and expiry",
+    argument: ["<certificate>", "an ID or name from `tepui certificates list`"],
+    fetch: fetchCertificates,
+    namesOf: ({ id, name }) => [id, name],
+  });
   withSettings(command.command("revoke"), operatorSettings)
     .description("revoke certificates; masters and agents reject them and close their connections")
     .argument("<certificate...>", "certificate file, or an ID or name from `tepui certificates list`")
@@ -28,31 +34,19 @@ export function certificatesCommand(): Command {
   return command;
 }
 
-function showCommand(group: Command): Command {
-  return addShow(group, {
-    noun: "certificate",
-    description: "show a client certificate's role and expiry",
-    argument: ["<certificate>", "an ID or name from `tepui certificates list`"],
-    fetch: fetchCertificates,
-    namesOf: ({ id, name }) => [id, name],
-  });
-}
-
 async function fetchCertificates(flags: OperatorFlags): Promise<readonly CertificateView[]> {
   return (await callLeader(clusterTarget(flags), "GET /tepui/v1/certificates")).certificates;
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const certificates = await fetchCertificates(flags);
-  if (flags.json === true) printJson(certificates);
-  else if (certificates.length === 0) print("No client has presented a certificate yet.");
-  else print(table(["ID", "NAME", "ROLE", "AGENT", "EXPIRES", "STATE"], certificates.map(toRow)));
-}
-
-function toRow({ id, name, role, agentId, expiresAt, ...rest }: CertificateView): readonly string[] {
-  const expires = `in ${Math.ceil((expiresAt - Date.now()) / DAY_MS)} days`;
-  const state = "revokedAt" in rest ? `revoked ${new Date(rest.revokedAt).toISOString()}` : "valid";
-  return [id, name, role, agentId ?? "", expires, state];
+  printList(flags, await fetchCertificates(flags), "No client has presented a certificate yet.", {
+    ID: ({ id }) => id,
+    NAME: ({ name }) => name,
+    ROLE: ({ role }) => role,
+    AGENT: ({ agentId }) => agentId ?? "",
+    EXPIRES: ({ expiresAt }) => `in ${Math.ceil((expiresAt - Date.now()) / DAY_MS)} days`,
+    STATE: (each) => ("revokedAt" in each ? `revoked ${new Date(each.revokedAt).toISOString()}` : "valid"),
+  });
 }
 
 async function revoke(certificates: readonly string[], flags: OperatorFlags): Promise<void> {
@@ -68,8 +62,7 @@ async function revoke(certificates: readonly string[], flags: OperatorFlags): Pr
     const file = body.certificate === certificate ? "" : ` (${certificate})`;
     for (const { id, name } of views) lines.push(`Revoked certificate ${id} of ${name}${file}.`);
   }
-  if (flags.json === true) printJson(revoked);
-  else print(lines);
+  printResult(flags, revoked, lines);
 }
 
 /** Reads the certificate if the argument is a file. An ID or name is returned unchanged. */

@@ -6,7 +6,7 @@ import { canaryLines } from "../../../frameworks/services/canary-status.ts";
 import { conflictQuery } from "../../../host/definitions/service-plan.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printResult } from "../../output/terminal.ts";
 import { followRelease } from "../app/follow.ts";
 import { type FollowFlags, followDeployment } from "../service/follow-deployment.ts";
 import { fetchOutcomes } from "../service/following/outcomes.ts";
@@ -30,12 +30,8 @@ export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
     throw new Error(errors.join("\n"));
   }
   const canaries = paused.flatMap((each) => each ?? []);
-  if (flags.json === true) printJson(rollout);
-  else
-    print([
-      ...resultLines(rollout, flags.detach === true || canaries.length > 0),
-      ...canaries.flatMap(canaryLines),
-    ]);
+  const lines = resultLines(rollout, flags.detach === true || canaries.length > 0);
+  printResult(flags, rollout, [...lines, ...canaries.flatMap(canaryLines)]);
   if (errors.length > 0) throw new Error(errors.join("\n"));
 }
 

@@ -12,7 +12,7 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { fetchNamespaces, isInScope, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { print, printJson, printNotice, printResult } from "../../output/terminal.ts";
 import { type FollowFlags, followSettings } from "../service/follow-deployment.ts";
 import { addShow } from "../show.ts";
 import { readSecret } from "./secret-input.ts";
@@ -40,24 +40,9 @@ export function secretCommand(): Command {
   withSettings(command.command("rollout"), [...followSettings, ...settings])
     .description("give a secret's current value to the services and jobs that have an older one")
     .argument("<name>", "name of the secret")
-    .action((name: string, flags: FollowFlags) => rollOut(name, flags));
+    .action(rollOut);
   withSettings(command.command("ls").description("list the names of secrets").action(list), settings);
-  withSettings(showCommand(command), settings);
-  withSettings(command.command("destroy"), settings)
-    .description("destroy the older values of a secret, such as a leaked one")
-    .argument("<name>", "name of the secret")
-    .argument("[version]", "only this version")
-    .action(destroy);
-  withSettings(command.command("rm"), settings)
-    .description("remove a secret with all its values")
-    .argument("<name>", "name of the secret")
-    .action(remove);
-  for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
-  return command;
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
+  addShow(command, settings, {
     noun: "secret",
     description: "show a secret's versions and what uses them, but no value",
     argument: ["<name>", "name of the secret"],
@@ -71,6 +56,17 @@ function showCommand(group: Command): Command {
       ...(usedBy?.length && { usedBy: usersText(usedBy) }),
     }),
   });
+  withSettings(command.command("destroy"), settings)
+    .description("destroy the older values of a secret, such as a leaked one")
+    .argument("<name>", "name of the secret")
+    .argument("[version]", "only this version")
+    .action(destroy);
+  withSettings(command.command("rm"), settings)
+    .description("remove a secret with all its values")
+    .argument("<name>", "name of the secret")
+    .action(remove);
+  for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
+  return command;
 }
 
 async function set(name: string, flags: SetFlags, command: Command): Promise<void> {
@@ -103,8 +99,7 @@ async function destroy(name: string, version: string | undefined, flags: Service
   const client = await createServicesClient(flags);
   const query = version === undefined ? "" : `?${new URLSearchParams({ version: version.trim() })}`;
   const result = await client.send<DestroyedVersions>("DELETE", secretPath("secret-versions", name) + query);
-  if (flags.json === true) printJson(result);
-  else print([...destroyedText(result), ...rolloutHint(result)]);
+  printResult(flags, result, [...destroyedText(result), ...rolloutHint(result)]);
 }
 
 async function fetchSecrets(flags: ServiceFlags): Promise<readonly SecretView[]> {
@@ -114,15 +109,9 @@ async function fetchSecrets(flags: ServiceFlags): Promise<readonly SecretView[]>
 
 async function list(flags: ServiceFlags): Promise<void> {
   const secrets = (await fetchSecrets(flags)).filter(({ name }) => isInScope(name, flags));
-  if (flags.json === true) printJson(secrets);
-  else if (secrets.length === 0) print(await describeEmptyList(flags));
-  else
-    print(
-      table(
-        ["NAME", "VERSION", "USED BY"],
-        secrets.map(({ name, version, usedBy = [] }) => [name, `${version}`, usersText(usedBy)]),
-      ),
-    );
+  if (secrets.length === 0 && flags.json !== true) return print(await describeEmptyList(flags));
+  const rows = secrets.map(({ name, version, usedBy = [] }) => [name, `${version}`, usersText(usedBy)]);
+  printResult(flags, secrets, table(["NAME", "VERSION", "USED BY"], rows));
 }
 
 /** The API omits the secrets of a viewer's namespace. */
@@ -138,11 +127,8 @@ async function describeEmptyList(flags: ServiceFlags): Promise<string> {
 async function remove(name: string, flags: ServiceFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const secret = await client.send<SecretView>("DELETE", secretPath("secrets", name));
-  if (flags.json === true) printJson(secret);
-  else
-    print(
-      `Secret ${secret.name} is removed. New tasks ${secret.usedBy?.length ? `of ${namesOf(secret.usedBy)}` : "that use it"} will fail.`,
-    );
+  const users = secret.usedBy?.length ? `of ${namesOf(secret.usedBy)}` : "that use it";
+  printResult(flags, secret, `Secret ${secret.name} is removed. New tasks ${users} will fail.`);
 }
 
 async function readTextFile(path: string): Promise<string> {

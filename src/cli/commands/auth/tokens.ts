@@ -6,12 +6,13 @@ import { TOKEN_SECONDS_DEFAULT } from "../../../access/limits.ts";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
 import type { ItemOf } from "../../../contract/calls/route-request.ts";
 import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
+import { formatCount } from "../../../kernel/text/format-count.ts";
 import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printList } from "../../output/table.ts";
+import { print, printResult } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { addShow } from "../show.ts";
 
@@ -68,16 +69,7 @@ export function tokensCommand(): Command {
     watchSetting,
     ...operatorSettings,
   ]);
-  withSettings(showCommand(command), operatorSettings);
-  withSettings(command.command("revoke"), operatorSettings)
-    .description("revoke tokens; takes effect everywhere within ten seconds")
-    .argument("<id...>", "a token id from `tepui tokens list`, or the token itself")
-    .action(revoke);
-  return command;
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
+  addShow(command, operatorSettings, {
     noun: "token",
     description: "show a token's principal, role and expiry, but not the token itself",
     argument: ["<token>", "a token id from `tepui tokens list`, or a principal with one token"],
@@ -85,6 +77,11 @@ function showCommand(group: Command): Command {
     namesOf: ({ id, principal }) => [id, principal],
     fieldsOf: (token) => ({ ...token, expiresInMs: undefined, expires: formatExpiry(token) }),
   });
+  withSettings(command.command("revoke"), operatorSettings)
+    .description("revoke tokens; takes effect everywhere within ten seconds")
+    .argument("<id...>", "a token id from `tepui tokens list`, or the token itself")
+    .action(revoke);
+  return command;
 }
 
 async function create(principal: string, flags: CreateFlags): Promise<void> {
@@ -97,8 +94,7 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
     throw new Error("the role developer needs --namespace");
   const body = { principal, role, seconds, namespace };
   const created = await callLeader(clusterTarget(flags), "POST /tepui/v1/tokens", { body });
-  if (flags.json === true) printJson(created);
-  else print(created.token);
+  printResult(flags, created, created.token);
   const { expiresInMs } = created;
   if (seconds === undefined && expiresInMs !== null && process.stderr.isTTY)
     print(
@@ -112,29 +108,23 @@ async function fetchTokens(flags: OperatorFlags): Promise<readonly TokenView[]> 
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const tokens = await fetchTokens(flags);
-  if (flags.json === true) printJson(tokens);
-  else if (tokens.length === 0)
-    print("No tokens. Create one with: tepui tokens create PRINCIPAL --role ROLE");
-  else {
-    const rows = tokens.map((token) => [
-      token.id,
-      token.principal,
-      token.namespace === undefined ? (token.role ?? "") : `${token.memberRole} of ${token.namespace}`,
-      new Date(token.createdAt).toISOString(),
-      formatExpiry(token),
-      token.createdBy ?? "",
-    ]);
-    print(table(["ID", "PRINCIPAL", "ROLE", "CREATED", "EXPIRES", "CREATOR"], rows));
-  }
+  const none = "No tokens. Create one with: tepui tokens create PRINCIPAL --role ROLE";
+  printList(flags, await fetchTokens(flags), none, {
+    ID: ({ id }) => id,
+    PRINCIPAL: ({ principal }) => principal,
+    ROLE: ({ namespace, role, memberRole }) =>
+      namespace === undefined ? (role ?? "") : `${memberRole} of ${namespace}`,
+    CREATED: ({ createdAt }) => new Date(createdAt).toISOString(),
+    EXPIRES: formatExpiry,
+    CREATOR: ({ createdBy }) => createdBy ?? "",
+  });
 }
 
 function formatExpiry({ expiresInMs }: Pick<TokenView, "expiresInMs">): string {
   if (expiresInMs === null) return "never";
   const seconds = expiresInMs / 1_000;
   if (seconds > 2 * DAY_SECONDS) return `in ${Math.ceil(seconds / DAY_SECONDS)} days`;
-  const hours = Math.ceil(seconds / HOUR_SECONDS);
-  return `in ${hours} ${hours === 1 ? "hour" : "hours"}`;
+  return `in ${formatCount(Math.ceil(seconds / HOUR_SECONDS), "hour")}`;
 }
 
 async function revoke(ids: readonly string[], flags: OperatorFlags): Promise<void> {

@@ -58,18 +58,17 @@ export async function updateAgent(
   given: string,
   fields: object,
   flags: OperatorFlags,
-  idempotent: boolean,
-): Promise<string> {
+): Promise<void> {
   const state = await withUnreachable(await fetchAgentsState(flags), flags);
   const id = resolveAgentId(given, state, ({ deactivated }) => type === "REACTIVATE_AGENT" && deactivated);
   const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...fields } };
+  const idempotent = type === "MARK_AGENT_GONE";
   try {
     await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
   } catch (error) {
     if (!(error instanceof RejectedError && error.code === "agent-not-found")) throw error;
     throw new Error(`agent "${given}" not found; see ${LIST_COMMAND}`, { cause: error });
   }
-  return id;
 }
 
 /**

@@ -9,7 +9,7 @@ import { GATE_TEXTS } from "../../../kernel/agents/oversubscription.ts";
 import { callLeader, clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
+import { tableOf } from "../../output/table.ts";
 import { type Line, print, printJson, printNotice } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { addShow } from "../show.ts";
@@ -28,8 +28,7 @@ import { changeGpu, type GpuFlags, listGpus } from "./gpus.ts";
 import { invite, inviteSettings } from "./invite.ts";
 import { fetchNetworks } from "./network.ts";
 
-const AGENT_ARGUMENT = "<agent>";
-const AGENT_ARGUMENT_HELP = "agent name or ID, the ID's last part (S3), or host:port";
+const AGENT = ["<agent>", "agent name or ID, the ID's last part (S3), or host:port"] as const;
 
 const DISK_CHOICES = [
   ["use-disk", true, "it continues as the agent, and all other copies are stale"],
@@ -38,59 +37,43 @@ const DISK_CHOICES = [
 
 export function agentsCommand(): Command {
   const command = new Command("agents").description("list, invite, deactivate and drain agents");
-  addSubcommand(command, "list", "list agents with their state and number of tasks", [
-    watchSetting,
-    ...operatorSettings,
-  ]).action(withWatch(list));
-  withSettings(showCommand(command), operatorSettings);
+  withSettings(command.command("list"), [watchSetting, ...operatorSettings])
+    .description("list agents with their state and number of tasks")
+    .action(withWatch(list));
+  addShowCommand(command);
   withSettings(command.command("invite"), inviteSettings)
     .description("print the command that joins a new agent to the cluster")
     .action(invite);
-  addSubcommand(command, "deactivate", "stop offering an agent's resources; its tasks keep running")
-    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
-    .action((given: string, flags: OperatorFlags) =>
-      updateAndList("DEACTIVATE_AGENT", given, {}, flags, false),
-    );
-  addSubcommand(
+  addForAgent(command, "deactivate", "stop offering an agent's resources; its tasks keep running").action(
+    updateAndList("DEACTIVATE_AGENT"),
+  );
+  addForAgent(
     command,
     "reactivate",
     "resume offering the resources of a deactivated or drained agent, or cancel its drain",
-  )
-    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
-    .action((given: string, flags: OperatorFlags) =>
-      updateAndList("REACTIVATE_AGENT", given, { cancel_drain: true }, flags, false),
-    );
-  addSubcommand(
+  ).action(updateAndList("REACTIVATE_AGENT", { cancel_drain: true }));
+  addForAgent(
     command,
     "drain",
     "deactivate an agent, wait for its batch tasks, move its named volumes and services, and stop its other tasks; " +
       "run it again to change the options of a drain in progress",
     drainSettings,
-  )
-    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
-    .action(async (given: string, flags: DrainFlags) => {
-      await drain(given, flags);
-      if (flags.dryRun !== true) await list(flags);
-    });
-  addSubcommand(
+  ).action(async (given: string, flags: DrainFlags) => {
+    await drain(given, flags);
+    if (flags.dryRun !== true) await list(flags);
+  });
+  addForAgent(
     command,
     "mark-gone",
     "mark an agent as permanently gone; its tasks become TASK_GONE_BY_OPERATOR, and it is shut down if still connected",
-  )
-    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
-    .action((given: string, flags: OperatorFlags) =>
-      updateAndList("MARK_AGENT_GONE", given, {}, flags, true),
-    );
-  addSubcommand(
+  ).action(updateAndList("MARK_AGENT_GONE"));
+  addForAgent(
     command,
     "release",
     "unbind an agent ID from its certificate, so that a reinstalled host can reuse the ID",
-  )
-    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
-    .action(release);
+  ).action(release);
   for (const [name, use, effect] of DISK_CHOICES)
-    addSubcommand(command, name, `decide about a disk that may be stale: ${effect}`)
-      .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    addForAgent(command, name, `decide about a disk that may be stale: ${effect}`)
       .argument("<disk>", "ID of the disk, from tepui doctor cluster")
       .action(async (given: string, disk: string, flags: OperatorFlags) => {
         const agent = resolveAgentId(given, await fetchAgentsState(flags));
@@ -101,11 +84,11 @@ export function agentsCommand(): Command {
   return command;
 }
 
-function showCommand(group: Command): Command {
-  return addShow(group, {
+function addShowCommand(group: Command): void {
+  addShow(group, operatorSettings, {
     noun: "agent",
     description: "show an agent's state, resources, attributes and tasks",
-    argument: [AGENT_ARGUMENT, AGENT_ARGUMENT_HELP],
+    argument: AGENT,
     fetch: fetchWithTasks,
     namesOf: (agent) => [agent.id, agentName(agent), agent.hostname],
     resolve: (name, slaves) => resolveAgentId(name, { slaves, frameworks: [] }),
@@ -147,17 +130,16 @@ async function fetchWithTasks(flags: OperatorFlags) {
 }
 
 function addGpuCommands(command: Command): void {
-  addSubcommand(command, "gpus", "list an agent's GPUs, and why any are not offered")
-    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
-    .action(async (given: string, flags: GpuFlags) => listGpus(await addressOf(given, flags), flags));
+  addForAgent(command, "gpus", "list an agent's GPUs, and why any are not offered").action(
+    async (given: string, flags: GpuFlags) => listGpus(await addressOf(given, flags), flags),
+  );
   const reason = { flags: "--reason <text>", description: "a note for the problem list" };
   const changes = [
     ["withdraw", "stop offering a GPU; a task that has it keeps running", [reason]],
     ["return", "resume offering a GPU that an operator has withdrawn", []],
   ] as const;
   for (const [action, description, settings] of changes)
-    addSubcommand(command, `${action}-gpu`, description, [...operatorSettings, ...settings])
-      .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    addForAgent(command, `${action}-gpu`, description, [...operatorSettings, ...settings])
       .argument("<gpu>", "the GPU's number or ID, as listed by tepui agents gpus")
       .action(async (given: string, gpu: string, flags: GpuFlags) =>
         changeGpu(await addressOf(given, flags), action, gpu, flags),
@@ -172,14 +154,15 @@ async function addressOf(given: string, flags: OperatorFlags): Promise<string> {
   return pid.replace(/^.*@/, "");
 }
 
-function addSubcommand(
+function addForAgent(
   parent: Command,
   name: string,
   description: string,
   settings: readonly Setting[] = operatorSettings,
 ): Command {
-  const command = parent.command(name).description(description);
-  return withSettings(command, settings);
+  return withSettings(parent.command(name), settings)
+    .description(description)
+    .argument(...AGENT);
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -207,25 +190,16 @@ export function agentsTable(
   network: ReadonlyMap<string, string> = new Map(),
 ): readonly Line[] {
   const tasks = frameworks.flatMap((framework) => framework.tasks);
-  const hasGpus = slaves.some((agent) => formatGpus(agent) !== "");
-  const hasRevocable = slaves.some((agent) => formatRevocable(agent) !== "");
-  const hasNames = slaves.some(declaredName);
-  const rows = slaves.map((agent) => [
-    ...(hasNames ? [agentName(agent)] : []),
-    agent.id,
-    formatAddress({ host: agent.hostname, port: agent.port }),
-    formatAgentState(agent, now),
-    String(tasks.filter(({ slave_id }) => slave_id === agent.id).length),
-    ...(hasGpus ? [formatGpus(agent)] : []),
-    ...(hasRevocable ? [formatRevocable(agent)] : []),
-    ...(network.size === 0 ? [] : [network.get(agent.id) ?? ""]),
-  ]);
-  const optional = [
-    ...(hasGpus ? ["GPUS"] : []),
-    ...(hasRevocable ? ["REVOCABLE"] : []),
-    ...(network.size === 0 ? [] : ["NETWORK"]),
-  ];
-  return table([...(hasNames ? ["NAME"] : []), "ID", "ADDRESS", "STATE", "TASKS", ...optional], rows);
+  return tableOf(slaves, {
+    NAME: slaves.some(declaredName) && agentName,
+    ID: ({ id }) => id,
+    ADDRESS: ({ hostname, port }) => formatAddress({ host: hostname, port }),
+    STATE: (agent) => formatAgentState(agent, now),
+    TASKS: ({ id }) => tasks.filter(({ slave_id }) => slave_id === id).length,
+    GPUS: slaves.some(formatGpus) && formatGpus,
+    REVOCABLE: slaves.some(formatRevocable) && formatRevocable,
+    NETWORK: network.size > 0 && (({ id }) => network.get(id) ?? ""),
+  });
 }
 
 /** Such as `3/8 a100-sxm4-80gb`, with the allocated GPUs first. Empty without GPUs. */
@@ -252,15 +226,11 @@ export function formatAgentState(agent: AgentRow, now: number): string {
   return drain.state === "DRAINED" ? "drained" : `draining for ${seconds} s${gone}`;
 }
 
-async function updateAndList(
-  type: string,
-  given: string,
-  fields: object,
-  flags: OperatorFlags,
-  idempotent: boolean,
-): Promise<void> {
-  await updateAgent(type, given, fields, flags, idempotent);
-  await list(flags);
+function updateAndList(type: string, fields: object = {}) {
+  return async (given: string, flags: OperatorFlags): Promise<void> => {
+    await updateAgent(type, given, fields, flags);
+    await list(flags);
+  };
 }
 
 async function release(given: string, flags: OperatorFlags): Promise<void> {

@@ -5,8 +5,8 @@ import { formatAddress } from "../../../kernel/address.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
-import { type Line, print, printJson } from "../../output/terminal.ts";
+import { tableOf } from "../../output/table.ts";
+import { type Line, print, printJson, printResult } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 
 /** Per table row. */
@@ -48,8 +48,7 @@ async function list(filters: readonly string[], flags: OperatorFlags): Promise<v
   const rows = toDnsRows((await query("enumerate", flags)) as EnumerateResponse);
   const terms = filters.map((term) => term.toLowerCase());
   const matching = rows.filter(({ name }) => terms.length === 0 || terms.some((term) => name.includes(term)));
-  if (flags.json === true) printJson(matching);
-  else print(matching.length === 0 ? "No matching DNS names." : dnsTable(matching));
+  printResult(flags, matching, matching.length === 0 ? "No matching DNS names." : dnsTable(matching));
 }
 
 /** One row for all instances of a task. An unhealthy instance is listed under its per-task name. */
@@ -85,16 +84,12 @@ function parsePort(address: string): number {
 }
 
 export function dnsTable(rows: readonly DnsRow[]): readonly Line[] {
-  return table(
-    ["NAME", "ADDRESSES"],
-    rows.map(({ name, places }) => {
-      const more = places.length - ADDRESSES_PER_ROW_MAX;
-      return [
-        name,
-        `${places.slice(0, ADDRESSES_PER_ROW_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`,
-      ];
-    }),
-  );
+  return tableOf(rows, { NAME: ({ name }) => name, ADDRESSES: ({ places }) => formatPlaces(places) });
+}
+
+function formatPlaces(places: readonly string[]): string {
+  const more = places.length - ADDRESSES_PER_ROW_MAX;
+  return `${places.slice(0, ADDRESSES_PER_ROW_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 async function lookup(input: string, flags: OperatorFlags): Promise<void> {

@@ -3,6 +3,7 @@
 
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
+import { formatCount } from "../../../kernel/text/format-count.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -44,16 +45,7 @@ export function frameworksCommand(): Command {
   withSettings(command.command("list"), [watchSetting, ...operatorSettings])
     .description("list frameworks with their connection state and number of tasks")
     .action(withWatch(list));
-  withSettings(showCommand(command), operatorSettings);
-  withSettings(command.command("teardown"), [yesSetting, ...operatorSettings])
-    .description("remove a framework and kill all its tasks; its ID cannot be used again")
-    .argument("<framework>", "framework ID, or a unique name")
-    .action(teardown);
-  return command;
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
+  addShow(command, operatorSettings, {
     noun: "framework",
     description: "show a framework's roles, connection state and number of tasks",
     argument: ["<framework>", "framework ID, or a unique name"],
@@ -68,6 +60,11 @@ function showCommand(group: Command): Command {
       tasks: tasksOf(framework).length,
     }),
   });
+  withSettings(command.command("teardown"), [yesSetting, ...operatorSettings])
+    .description("remove a framework and kill all its tasks; its ID cannot be used again")
+    .argument("<framework>", "framework ID, or a unique name")
+    .action(teardown);
+  return command;
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -113,7 +110,7 @@ export function findFramework(
   if (first !== undefined) {
     const candidates = named.map(
       ({ id, connected, ...rest }) =>
-        `${id} (${connected ? "connected" : "disconnected"}, ${formatTaskCount(tasksOf(rest).length)})`,
+        `${id} (${connected ? "connected" : "disconnected"}, ${formatCount(tasksOf(rest).length, "task")})`,
     );
     throw new Error(`"${idOrName}" matches ${named.length} frameworks; use an ID: ${candidates.join(", ")}`);
   }
@@ -134,11 +131,7 @@ function describeTeardown(framework: FrameworkRow): string {
   const scheduler = connected
     ? "Its scheduler is connected and will be disconnected."
     : "Its scheduler is not connected.";
-  return `This removes framework "${name}" (${id}) and kills its ${formatTaskCount(tasks.length)}${listed}. ${scheduler}`;
-}
-
-function formatTaskCount(count: number): string {
-  return count === 1 ? "1 task" : `${count} tasks`;
+  return `This removes framework "${name}" (${id}) and kills its ${formatCount(tasks.length, "task")}${listed}. ${scheduler}`;
 }
 
 function tasksOf({ tasks, unreachable_tasks }: Pick<FrameworkRow, "tasks" | "unreachable_tasks">) {

@@ -3,8 +3,8 @@ import { GPU_PATHS, type GpuListing, type ListedGpu } from "../../../contract/de
 import { credentialsFor, queryAgent } from "../../client/agents.ts";
 import { AccessDeniedError, expectOk, request } from "../../client/http.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { tableOf } from "../../output/table.ts";
+import { printNotice, printResult } from "../../output/terminal.ts";
 
 const MEMBER_HINT =
   "tepui agents list shows the number and type of GPUs, and tepui why NAME shows the withdrawn GPUs that a workload waits for";
@@ -49,31 +49,20 @@ async function fetchListing(agent: string): Promise<GpuListing> {
   return JSON.parse(expectOk(response));
 }
 
-function printListing(listing: GpuListing, { json }: GpuFlags): void {
+function printListing(listing: GpuListing, flags: GpuFlags): void {
   const { gpus, notices } = listing;
   const isMeasured = gpus.some(({ usage }) => usage !== undefined);
-  const rows = gpus.map((gpu) => [
-    gpu.name ?? "(absent)",
-    gpu.id,
-    gpu.type ?? "-",
-    ...(isMeasured ? usageCells(gpu) : []),
-    stateOf(gpu),
-  ]);
-  const headers = [
-    "GPU",
-    "ID",
-    "DETECTED TYPE",
-    ...(isMeasured ? ["UTILIZATION", "MEMORY (MIB)"] : []),
-    "STATE",
-  ];
-  const lines = rows.length === 0 ? NO_GPUS : table(headers, rows);
-  if (json === true) printJson(listing);
-  else print([...lines, ...notices.map((notice) => `Warning: ${notice}`)]);
-}
-
-function usageCells({ usage }: ListedGpu): readonly string[] {
-  if (usage === undefined) return ["-", "-"];
-  return [`${Math.round(usage.utilization * 100)}%`, `${usage.memoryUsedMb} / ${usage.memoryTotalMb}`];
+  const lines = tableOf(gpus, {
+    GPU: ({ name }) => name ?? "(absent)",
+    ID: ({ id }) => id,
+    "DETECTED TYPE": ({ type }) => type ?? "-",
+    UTILIZATION: isMeasured && (({ usage }) => (usage ? `${Math.round(usage.utilization * 100)}%` : "-")),
+    "MEMORY (MIB)":
+      isMeasured && (({ usage }) => (usage ? `${usage.memoryUsedMb} / ${usage.memoryTotalMb}` : "-")),
+    STATE: stateOf,
+  });
+  const warnings = notices.map((notice) => `Warning: ${notice}`);
+  printResult(flags, listing, [...(gpus.length === 0 ? NO_GPUS : lines), ...warnings]);
 }
 
 function stateOf({ isInUse, withdrawn }: ListedGpu): string {

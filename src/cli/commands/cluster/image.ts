@@ -8,12 +8,13 @@ import type { AddedImage, ImageInfo } from "../../../contract/images/api.ts";
 import { familiarName } from "../../../contract/images/references.ts";
 import { type ImageScope, Images } from "../../../frameworks/sdk/images.ts";
 import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
-import { callLeader, clusterTarget } from "../../client/masters.ts";
+import { clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printJson, printResult, printUnlessJson } from "../../output/terminal.ts";
+import { fetchListing, ownerQuery } from "./volume-names.ts";
 
 const IMAGE_HELP = "a tag, NAME@DIGEST, or an image ID or its prefix";
 
@@ -93,13 +94,7 @@ async function connect(flags: ImageFlags): Promise<Client> {
 
 /** Without services, the masters default to the client's own principal. */
 export async function ownerOf(flags: Pick<ImageFlags, "owner" | "master" | "timeout">): Promise<ImageScope> {
-  if (flags.owner !== undefined) return { owner: flags.owner };
-  const { servicesOwners = [] } = await callLeader(clusterTarget(flags), "GET /tepui/v1/volumes");
-  if (servicesOwners.length > 1)
-    throw new Error(
-      `several principals run services (${servicesOwners.join(", ")}): choose one with --owner`,
-    );
-  return servicesOwners[0] === undefined ? {} : { owner: servicesOwners[0] };
+  return flags.owner === undefined ? ownerQuery(flags, await fetchListing(flags)) : { owner: flags.owner };
 }
 
 async function list({ images, scope, flags }: Client): Promise<void> {
@@ -129,11 +124,8 @@ async function load({ images, scope, flags }: Client, [path = "-"]: readonly str
     throw new Error("specify an archive, or pipe one to standard input");
   const archive = path === "-" ? process.stdin : (await open(path)).createReadStream();
   try {
-    printAdded(
-      "Loaded",
-      await images.load(archive, { ...scope, ...(flags.tag === undefined ? {} : { tags: [flags.tag] }) }),
-      flags,
-    );
+    const tags = flags.tag === undefined ? {} : { tags: [flags.tag] };
+    printAdded("Loaded", await images.load(archive, { ...scope, ...tags }), flags);
   } finally {
     archive.destroy();
   }
@@ -165,8 +157,7 @@ async function tag(
   [reference = "", name = ""]: readonly string[],
 ): Promise<void> {
   const image = await images.tag(reference, name, scope);
-  if (flags.json === true) printJson(image);
-  else print(`Tagged ${shortId(image.id)} as ${name}.`);
+  printResult(flags, image, `Tagged ${shortId(image.id)} as ${name}.`);
 }
 
 async function remove({ images, scope, flags }: Client, references: readonly string[]): Promise<void> {
@@ -175,8 +166,10 @@ async function remove({ images, scope, flags }: Client, references: readonly str
     const hasOtherTags = tags.length > 1 && tags.includes(normalizeReference(reference.trim()));
     if (hasOtherTags) await images.untag(reference, scope);
     else await images.remove(reference, { ...scope, force: flags.force === true });
-    if (flags.json !== true)
-      print(hasOtherTags ? `Untagged ${reference}.` : `Deleted ${reference} (${shortId(id)}).`);
+    printUnlessJson(
+      flags,
+      hasOtherTags ? `Untagged ${reference}.` : `Deleted ${reference} (${shortId(id)}).`,
+    );
   }
   if (flags.json === true) printJson({ removed: references });
 }

@@ -8,7 +8,7 @@ import { agentClient } from "../../client/agents.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
+import { printList } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
 
@@ -23,24 +23,10 @@ interface LayerRow extends LayerInfo {
 
 export function layerCommand(): Command {
   const command = new Command("layer").description("list and remove the writable layers of containers");
-  const subcommands = [
-    command
-      .command("ls")
-      .description("list writable layers; a layer is orphaned if its framework is gone")
-      .action(list),
-    showCommand(command),
-    command
-      .command("rm")
-      .description("delete layers and their files; fails while a task uses them")
-      .argument("<id...>", "a layer's ID, or a unique prefix")
-      .action(remove),
-  ];
-  for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
-  return command;
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
+  withSettings(command.command("ls"), operatorSettings)
+    .description("list writable layers; a layer is orphaned if its framework is gone")
+    .action(list);
+  addShow(command, operatorSettings, {
     noun: "layer",
     description: "show a layer",
     argument: ["<layer>", "a layer's ID, or a unique prefix"],
@@ -48,27 +34,23 @@ function showCommand(group: Command): Command {
     namesOf: ({ id }) => [id],
     resolve: (name, layers) => findLayer(layers, name).id,
   });
+  withSettings(command.command("rm"), operatorSettings)
+    .description("delete layers and their files; fails while a task uses them")
+    .argument("<id...>", "a layer's ID, or a unique prefix")
+    .action(remove);
+  return command;
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const layers = await fetchLayers(flags, true);
-  if (flags.json === true) printJson(layers);
-  else if (layers.length === 0) print("No layers.");
-  else print(table(["ID", "AGENT", "FRAMEWORK", "ROLE", "IMAGE", "MB", "STATUS"], layers.map(toRow)));
-}
-
-function toRow({
-  id,
-  hostname,
-  frameworkName,
-  role,
-  image,
-  sizeBytes = 0,
-  status,
-}: LayerRow): readonly string[] {
-  const shownId = /^[0-9a-f]{64}$/.test(id) ? id.slice(0, SHOWN_ID_CHARACTERS) : id;
-  const shownImage = image.replace(/(sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1");
-  return [shownId, hostname, frameworkName, role, shownImage, `${Math.ceil(sizeBytes / 2 ** 20)}`, status];
+  printList(flags, await fetchLayers(flags, true), "No layers.", {
+    ID: ({ id }) => (/^[0-9a-f]{64}$/.test(id) ? id.slice(0, SHOWN_ID_CHARACTERS) : id),
+    AGENT: ({ hostname }) => hostname,
+    FRAMEWORK: ({ frameworkName }) => frameworkName,
+    ROLE: ({ role }) => role,
+    IMAGE: ({ image }) => image.replace(/(sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1"),
+    MB: ({ sizeBytes = 0 }) => Math.ceil(sizeBytes / 2 ** 20),
+    STATUS: ({ status }) => status,
+  });
 }
 
 async function remove(names: readonly string[], flags: OperatorFlags): Promise<void> {

@@ -10,8 +10,8 @@ import { type OperatorFlags, operatorSettings } from "../../flags/client-setting
 import { FUTURE_TIME_FORMATS, parseFutureTime } from "../../flags/future-time.ts";
 import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { printList } from "../../output/table.ts";
+import { printNotice } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
 
 const HOSTS = ["<host...>", "hostname or IP address; a window applies to all agents of the host"] as const;
@@ -53,18 +53,7 @@ export function maintenanceCommand(): Command {
   const add = (name: string, description: string, settings: readonly Setting[] = operatorSettings) =>
     withSettings(group.command(name).description(description), settings);
   add("list", "list the hosts that have a maintenance window").action(list);
-  withSettings(showCommand(group), operatorSettings);
-  add("schedule", "set or replace the maintenance window of hosts", scheduleSettings)
-    .argument(...HOSTS)
-    .action(schedule);
-  add("end", "end or cancel the maintenance of hosts")
-    .argument(...HOSTS)
-    .action(end);
-  return group;
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
+  addShow(group, operatorSettings, {
     noun: "maintenance window",
     description: "show the maintenance window of a host",
     argument: ["<host>", "hostname or IP address"],
@@ -74,6 +63,13 @@ function showCommand(group: Command): Command {
     advice: () => "use the IP address",
     fieldsOf: ({ startMs, endMs, ...rest }) => ({ ...rest, start: time(startMs), end: time(endMs) }),
   });
+  add("schedule", "set or replace the maintenance window of hosts", scheduleSettings)
+    .argument(...HOSTS)
+    .action(schedule);
+  add("end", "end or cancel the maintenance of hosts")
+    .argument(...HOSTS)
+    .action(end);
+  return group;
 }
 
 function time(ms: number | null): string {
@@ -112,17 +108,13 @@ async function end(hosts: readonly string[], flags: OperatorFlags): Promise<void
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const windows = await fetchWindows(flags);
-  const toRow = ({ hostname = "-", ip = "-", state, startMs, endMs }: Window) => [
-    hostname,
-    ip,
-    state,
-    time(startMs),
-    time(endMs),
-  ];
-  if (flags.json === true) printJson(windows);
-  else if (windows.length === 0) print("No maintenance is scheduled.");
-  else print(table(["HOST", "IP", "STATE", "START", "END"], windows.map(toRow)));
+  printList(flags, await fetchWindows(flags), "No maintenance is scheduled.", {
+    HOST: ({ hostname = "-" }) => hostname,
+    IP: ({ ip = "-" }) => ip,
+    STATE: ({ state }) => state,
+    START: ({ startMs }) => time(startMs),
+    END: ({ endMs }) => time(endMs),
+  });
 }
 
 async function fetchWindows(flags: OperatorFlags): Promise<readonly Window[]> {

@@ -17,7 +17,7 @@ import { parseMemberAddresses } from "../../flags/member-addresses.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { createProgressBar } from "../../output/progress-bar.ts";
 import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printJson, printUnlessJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { addShow } from "../show.ts";
 
@@ -54,7 +54,16 @@ export function membersCommand(): Command {
   withSettings(command.command("list"), [watchSetting, ...settings])
     .description("list the masters with their Raft role and replication progress")
     .action(withWatch(list));
-  withSettings(showCommand(command), settings);
+  addShow(command, settings, {
+    noun: "master",
+    description: "show a master's addresses and role",
+    argument: ["<id>", "id of the master"],
+    fetch: async (flags: OperatorFlags) => {
+      const { members, leader } = await fetchMembers(clusterTarget(flags));
+      return members.map((member) => ({ ...member, isLeader: member.id === leader }));
+    },
+    namesOf: ({ id }) => [id],
+  });
   withSettings(command.command("add"), [
     ...settings,
     { flags: "--promote", description: "wait until the learner has caught up, then promote it to a voter" },
@@ -80,19 +89,6 @@ export function membersCommand(): Command {
     .argument("[id]", "id of the new leader")
     .action(transfer);
   return command;
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
-    noun: "master",
-    description: "show a master's addresses and role",
-    argument: ["<id>", "id of the master"],
-    fetch: async (flags: OperatorFlags) => {
-      const { members, leader } = await fetchMembers(clusterTarget(flags));
-      return members.map((member) => ({ ...member, isLeader: member.id === leader }));
-    },
-    namesOf: ({ id }) => [id],
-  });
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -219,8 +215,7 @@ async function printMembers(view: MembersView, flags: OperatorFlags): Promise<vo
   if (flags.json === true) {
     const { leader, lastIndex, groupId } = view;
     const members = view.members.map((member, i) => ({ ...member, answers: responding[i] === true }));
-    printJson({ leader, lastIndex, groupId, members });
-    return;
+    return printJson({ leader, lastIndex, groupId, members });
   }
   const rows = view.members.map((member, i) => [
     member.id,
@@ -248,8 +243,4 @@ function formatState({ progress }: Member, responds: boolean): string {
   if (!responds) return "not responding";
   if (!progress) return "";
   return progress.healing === true ? "healing" : (STATE_LABELS[progress.state] ?? progress.state);
-}
-
-function printUnlessJson(flags: OperatorFlags, ...lines: readonly string[]): void {
-  if (flags.json !== true) print(lines);
 }

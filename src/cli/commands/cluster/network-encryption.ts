@@ -9,8 +9,8 @@ import type { EncryptionAction } from "../../../state/network/commands.ts";
 import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { tableOf } from "../../output/table.ts";
+import { printResult } from "../../output/terminal.ts";
 
 const POLL_MS = 500;
 /** How long the command waits for the next stage. WireGuard repeats a handshake every five seconds. */
@@ -70,20 +70,14 @@ async function waitForAgents(flags: OperatorFlags): Promise<NetworkEncryption> {
 }
 
 function show(status: NetworkEncryption, flags: OperatorFlags): void {
-  if (flags.json === true) printJson(status);
-  else printStatus(status);
-}
-
-function printStatus({ stage, target, agents }: NetworkEncryption): void {
-  print(
-    stage === target ? `Encryption is ${stage}.` : `Encryption is being turned ${target} (stage: ${stage}).`,
-  );
-  if (agents.length === 0) return;
-  const rows = agents.map(({ publicKey, problem, pending, ...names }) => [
-    shownName(names),
-    publicKey ?? "-",
-    pending ?? (problem === null ? "ready" : `it cannot encrypt: ${problem}`),
-  ]);
-  print("");
-  print(table(["HOSTNAME", "PUBLIC KEY", "STATUS"], rows));
+  const { stage, target, agents } = status;
+  const summary =
+    stage === target ? `Encryption is ${stage}.` : `Encryption is being turned ${target} (stage: ${stage}).`;
+  const lines = tableOf(agents, {
+    HOSTNAME: shownName,
+    "PUBLIC KEY": ({ publicKey }) => publicKey ?? "-",
+    STATUS: ({ pending, problem }) =>
+      pending ?? (problem === null ? "ready" : `it cannot encrypt: ${problem}`),
+  });
+  printResult(flags, status, agents.length === 0 ? summary : [summary, "", ...lines]);
 }

@@ -11,8 +11,8 @@ import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { printList, table } from "../../output/table.ts";
+import { print, printJson, printNotice, printResult } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
 import { encryptionCommand } from "./network-encryption.ts";
 
@@ -20,57 +20,43 @@ const NO_OWNER = "(anyone)";
 
 export function networkCommand(): Command {
   const command = new Command("network").description("manage networks and virtual addresses");
-  const subcommands = [
-    command
-      .command("ls")
-      .description("list the networks, and each agent's subnet or the reason why it has not joined")
-      .action(list),
-    showCommand(command),
-    command
-      .command("create")
-      .description("create a network whose containers can reach only each other")
-      .argument("<name>", "NAME, or NAMESPACE/NAME for a network of a namespace")
-      .addOption(
-        new Option(
-          "--share <namespaces>",
-          "the namespaces whose tasks may use it, comma-separated",
-        ).conflicts("owner"),
-      )
-      .option(
-        "--owner <principal>",
-        "the principal whose frameworks may use it (default: the principal of the services)",
-      )
-      .action(create),
-    command
-      .command("rm")
-      .description("delete named networks; fails while a task is on them")
-      .argument("<name...>", "the networks' names")
-      .action((names: readonly string[], flags: OperatorFlags) =>
-        removeAll("DELETE /tepui/v1/networks", "Removed network", names, flags),
-      ),
-    command.command("addresses").description("list the virtual addresses").action(listAddresses),
-    command
-      .command("release")
-      .description("release virtual addresses; fails while a task names them")
-      .argument("<name...>", "service names, DNS names or addresses")
-      .action((names: readonly string[], flags: OperatorFlags) =>
-        removeAll("DELETE /tepui/v1/virtual-addresses", "Released", names, flags),
-      ),
-  ];
-  for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
-  for (const subcommand of subcommands.filter((each) => ["show", "create", "rm"].includes(each.name())))
-    withNamespace(subcommand, qualifyScopedName);
-  return command.addCommand(encryptionCommand());
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
+  withSettings(command.command("ls"), operatorSettings)
+    .description("list the networks, and each agent's subnet or the reason why it has not joined")
+    .action(list);
+  const show = addShow(command, operatorSettings, {
     noun: "network",
     description: "show a network",
     argument: ["<name>", "name of the network"],
     fetch: async (flags: OperatorFlags) => (await fetchNetworks(flags)).networks,
     namesOf: ({ name }) => [name],
   });
+  withNamespace(show, qualifyScopedName);
+  const creation = command
+    .command("create")
+    .description("create a network whose containers can reach only each other")
+    .argument("<name>", "NAME, or NAMESPACE/NAME for a network of a namespace")
+    .addOption(
+      new Option("--share <namespaces>", "the namespaces whose tasks may use it, comma-separated").conflicts(
+        "owner",
+      ),
+    )
+    .option(
+      "--owner <principal>",
+      "the principal whose frameworks may use it (default: the principal of the services)",
+    );
+  withNamespace(withSettings(creation, operatorSettings), qualifyScopedName).action(create);
+  withNamespace(withSettings(command.command("rm"), operatorSettings), qualifyScopedName)
+    .description("delete named networks; fails while a task is on them")
+    .argument("<name...>", "the networks' names")
+    .action((names, flags) => removeAll("DELETE /tepui/v1/networks", "Removed network", names, flags));
+  withSettings(command.command("addresses"), operatorSettings)
+    .description("list the virtual addresses")
+    .action(listAddresses);
+  withSettings(command.command("release"), operatorSettings)
+    .description("release virtual addresses; fails while a task names them")
+    .argument("<name...>", "service names, DNS names or addresses")
+    .action((names, flags) => removeAll("DELETE /tepui/v1/virtual-addresses", "Released", names, flags));
+  return command.addCommand(encryptionCommand());
 }
 
 export async function fetchNetworks(flags: OperatorFlags): Promise<NetworkListing> {
@@ -79,31 +65,19 @@ export async function fetchNetworks(flags: OperatorFlags): Promise<NetworkListin
 
 async function list(flags: OperatorFlags): Promise<void> {
   const listing = await fetchNetworks(flags);
-  if (flags.json === true) printJson(listing);
-  else if (listing.range === null) print("The cluster network is turned off (--cluster-network off).");
-  else printListing(listing);
-}
-
-function printListing({
-  range,
-  virtualRange,
-  networks,
-  agents,
-  warnings,
-  isEncrypted,
-}: NetworkListing): void {
+  if (flags.json === true) return printJson(listing);
+  const { range, virtualRange, networks, agents, warnings, isEncrypted } = listing;
+  if (range === null) return print("The cluster network is turned off (--cluster-network off).");
   print(`Containers have addresses in ${range}, and services in ${virtualRange}.`);
   if (isEncrypted === true) print("The traffic between agents is encrypted.");
   const named = networks.map(({ name, owner }) => [name, owner || NO_OWNER]);
-  print("");
-  print(table(["NETWORK", "OWNER"], [[CLUSTER_NETWORK, NO_OWNER], ...named]));
+  print(["", ...table(["NETWORK", "OWNER"], [[CLUSTER_NETWORK, NO_OWNER], ...named]), ""]);
   const rows = agents.map((agent) => [
     agent.id,
     shownName(agent),
     agent.subnet ?? "-",
     agent.problem ?? "joined",
   ]);
-  print("");
   print(
     rows.length === 0 ? "No agents are registered." : table(["AGENT", "HOSTNAME", "SUBNET", "STATUS"], rows),
   );
@@ -126,8 +100,7 @@ async function create(
     query: { owner: owners[0] },
     body: { name },
   });
-  if (flags.json === true) printJson({ created: name });
-  else print(`Created network ${name}.`);
+  printResult(flags, { created: name }, `Created network ${name}.`);
 }
 
 async function removeAll(
@@ -145,13 +118,10 @@ async function removeAll(
 
 async function listAddresses(flags: OperatorFlags): Promise<void> {
   const { addresses } = await callLeader(clusterTarget(flags), "GET /tepui/v1/virtual-addresses");
-  const rows = addresses.map((each) => [
-    each.dnsName ?? "-",
-    each.address,
-    each.owner || NO_OWNER,
-    `${each.tasks}`,
-  ]);
-  if (flags.json === true) printJson(addresses);
-  else
-    print(rows.length === 0 ? "No virtual addresses." : table(["NAME", "ADDRESS", "OWNER", "TASKS"], rows));
+  printList(flags, addresses, "No virtual addresses.", {
+    NAME: ({ dnsName }) => dnsName ?? "-",
+    ADDRESS: ({ address }) => address,
+    OWNER: ({ owner }) => owner || NO_OWNER,
+    TASKS: ({ tasks }) => tasks,
+  });
 }

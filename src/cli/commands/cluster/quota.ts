@@ -8,7 +8,7 @@ import { type OperatorFlags, operatorSettings } from "../../flags/client-setting
 import { type Amounts, formatAmounts, parseAmounts } from "../../flags/resource-amounts.ts";
 import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
-import { type Line, print, printJson } from "../../output/terminal.ts";
+import { type Line, print, printResult } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { addShow } from "../show.ts";
 
@@ -51,7 +51,13 @@ export function quotaCommand(): Command {
   withSettings(command.command("list"), [watchSetting, ...operatorSettings])
     .description("list quotas and their consumption")
     .action(withWatch(list));
-  withSettings(showCommand(command), operatorSettings);
+  addShow(command, operatorSettings, {
+    noun: "quota",
+    description: "show a role's guarantees, limits and consumption",
+    argument: ["<role>", "name of the role"],
+    fetch: fetchQuotas,
+    namesOf: ({ role }) => [role],
+  });
   withSettings(command.command("set"), setSettings)
     .description("set or replace a role's quota; conflicting offers are rescinded")
     .argument("<role>", "role name; its guarantees must cover those of its descendants")
@@ -63,24 +69,10 @@ export function quotaCommand(): Command {
   return command;
 }
 
-function showCommand(group: Command): Command {
-  return addShow(group, {
-    noun: "quota",
-    description: "show a role's guarantees, limits and consumption",
-    argument: ["<role>", "name of the role"],
-    fetch: fetchQuotas,
-    namesOf: ({ role }) => [role],
-  });
-}
-
 async function list(flags: OperatorFlags): Promise<void> {
   const quotas = await fetchQuotas(flags);
-  if (flags.json === true) {
-    printJson(quotas);
-    return;
-  }
-  if (quotas.length === 0) print("No role has a quota. Set one with tepui quota set ROLE --limit cpus:10");
-  else print(quotaTable(quotas));
+  const none = "No role has a quota. Set one with tepui quota set ROLE --limit cpus:10";
+  printResult(flags, quotas, quotas.length === 0 ? none : quotaTable(quotas));
 }
 
 async function set(role: string, flags: SetFlags): Promise<void> {
@@ -88,11 +80,7 @@ async function set(role: string, flags: SetFlags): Promise<void> {
   if (guarantee === undefined && limit === undefined) {
     throw new Error("specify --guarantee or --limit; to remove a quota, use tepui quota remove");
   }
-  const config = {
-    role,
-    ...(guarantee === undefined ? {} : { guarantees: toScalars(guarantee) }),
-    ...(limit === undefined ? {} : { limits: toScalars(limit) }),
-  };
+  const config = { role, guarantees: guarantee && toScalars(guarantee), limits: limit && toScalars(limit) };
   const call = { type: "UPDATE_QUOTA", update_quota: { force, quota_configs: [config] } };
   await sendUpdate(call, flags);
   await list(flags);

@@ -4,7 +4,7 @@ import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type Amounts, formatAmounts } from "../../flags/resource-amounts.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
+import { tableOf } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 
@@ -36,21 +36,17 @@ async function show(flags: OperatorFlags): Promise<void> {
 
 /** Omits columns that are empty for every role. */
 export function rolesTable(roles: readonly RoleView[]): readonly Line[] {
-  const amounts: readonly (readonly [string, (role: RoleView) => Amounts])[] = [
-    ["ALLOCATED", ({ allocated }) => allocated],
-    ["OFFERED", ({ offered }) => offered],
-    ["RESERVED", ({ reserved }) => reserved],
-    ["GUARANTEED", ({ quota }) => quota.guarantee],
-    ["LIMIT", ({ quota }) => quota.limit],
-  ];
-  const columns = amounts.filter(([, amountsOf]) =>
-    roles.some((role) => Object.keys(amountsOf(role)).length > 0),
-  );
-  const rows = roles.map((role) => [
-    role.name,
-    String(role.weight),
-    String(role.frameworks.length),
-    ...columns.map(([, amountsOf]) => formatAmounts(amountsOf(role))),
-  ]);
-  return table(["ROLE", "WEIGHT", "FRAMEWORKS", ...columns.map(([header]) => header)], rows);
+  const column = (amountsOf: (role: RoleView) => Amounts) =>
+    roles.some((role) => Object.keys(amountsOf(role)).length > 0) &&
+    ((role: RoleView) => formatAmounts(amountsOf(role)));
+  return tableOf(roles, {
+    ROLE: ({ name }) => name,
+    WEIGHT: ({ weight }) => weight,
+    FRAMEWORKS: ({ frameworks }) => frameworks.length,
+    ALLOCATED: column(({ allocated }) => allocated),
+    OFFERED: column(({ offered }) => offered),
+    RESERVED: column(({ reserved }) => reserved),
+    GUARANTEED: column(({ quota }) => quota.guarantee),
+    LIMIT: column(({ quota }) => quota.limit),
+  });
 }

@@ -6,7 +6,7 @@ import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
 import { type FlagsOf, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { sanitizeOutput } from "../../output/sanitize.ts";
-import { table } from "../../output/table.ts";
+import { printList } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { readSecret } from "../auth/secret-input.ts";
 import { checkStoreOwner } from "./store-owner.ts";
@@ -93,20 +93,12 @@ export function storeCommand(): Command {
 }
 
 async function list(store: string | undefined, prefix: string | undefined, flags: StoreFlags): Promise<void> {
-  if (store === undefined) {
-    await listStores(flags);
-    return;
-  }
-  const entries = await fetchEntries(store, { prefix: prefix ?? "" }, flags);
-  if (flags.json === true) printJson(entries);
-  else {
-    const rows = entries.map(({ key, version, value, secret }) => [
-      key,
-      `${version}`,
-      secret === true ? "secret" : `${value.length}`,
-    ]);
-    print(rows.length === 0 ? "No keys found." : table(["KEY", "VERSION", "CHARACTERS"], rows));
-  }
+  if (store === undefined) return await listStores(flags);
+  printList(flags, await fetchEntries(store, { prefix: prefix ?? "" }, flags), "No keys found.", {
+    KEY: ({ key }) => key,
+    VERSION: ({ version }) => version,
+    CHARACTERS: ({ value, secret }) => (secret === true ? "secret" : value.length),
+  });
 }
 
 async function visibleStores(flags: StoreFlags): Promise<readonly StoreView[]> {
@@ -119,17 +111,12 @@ async function visibleStores(flags: StoreFlags): Promise<readonly StoreView[]> {
 async function listStores(flags: StoreFlags): Promise<void> {
   const stores = await visibleStores(flags);
   const matching = stores.filter(({ owner }) => flags.owner === undefined || flags.owner === owner);
-  if (flags.json === true) printJson(matching);
-  else if (matching.length === 0) print("No stores found.");
-  else {
-    const rows = matching.map(({ owner, name, keys, characters }) => [
-      name,
-      owner,
-      `${keys}`,
-      `${characters}`,
-    ]);
-    print(table(["STORE", "OWNER", "KEYS", "CHARACTERS"], rows));
-  }
+  printList(flags, matching, "No stores found.", {
+    STORE: ({ name }) => name,
+    OWNER: ({ owner }) => owner,
+    KEYS: ({ keys }) => keys,
+    CHARACTERS: ({ characters }) => characters,
+  });
 }
 
 async function get(store: string, key: string, flags: StoreFlags): Promise<void> {
@@ -155,7 +142,8 @@ async function put(store: string, key: string, argument: string | undefined, fla
     flags.secret === true
       ? ({ value: await readSecret(`Value of ${key}: `), secret: true } as const)
       : (argument ?? (await text(process.stdin)).replace(/\r?\n$/, ""));
-  await applyChange(store, { put: { [key]: value }, ...expectedVersion(key, flags) }, flags);
+  const expected = flags.expect === undefined ? {} : { expect: { [key]: flags.expect } };
+  await applyChange(store, { put: { [key]: value }, ...expected }, flags);
 }
 
 async function remove(store: string, keys: readonly string[], flags: StoreFlags): Promise<void> {
@@ -164,10 +152,6 @@ async function remove(store: string, keys: readonly string[], flags: StoreFlags)
 
 async function watch(store: string, prefix: string | undefined, flags: StoreFlags): Promise<void> {
   for await (const event of openStore(store, flags).watch(prefix)) print(JSON.stringify(event));
-}
-
-function expectedVersion(key: string, { expect }: PutFlags): Pick<StoreChange, "expect"> {
-  return expect === undefined ? {} : { expect: { [key]: expect } };
 }
 
 async function applyChange(store: string, update: StoreChange, flags: StoreFlags): Promise<void> {

@@ -1,6 +1,6 @@
 // `tepui volume`: lists, creates, resizes and removes named volumes.
 
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { describeMove } from "../../../contract/drains/move-state.ts";
 import { isOnCeph, type SharedStorageInfo, type VolumeInfo } from "../../../contract/named-volumes.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
@@ -15,7 +15,7 @@ import { parseVolumeDriver } from "../../flags/container-flags.ts";
 import { isInScope, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { print, printJson, printNotice, printResult } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
 import { addBackupCommands } from "../volume-backups/commands.ts";
 import { addRepositoryCommand } from "../volume-backups/repository.ts";
@@ -43,14 +43,15 @@ export function volumeCommand(): Command {
   const command = new Command("volume").description(
     "list, create, resize, move, back up and remove named volumes",
   );
+  const ls = command
+    .command("ls")
+    .description("list named volumes with their agents and the tasks that use them")
+    .option("--owner <principal>", "only the volumes of this principal")
+    .option("--shared", "only the shared storage that tasks mount; without it, --json leaves that out")
+    .action(list);
+  withNamespace(withSettings(ls, operatorSettings), qualifyScopedName);
+  withNamespace(addShowCommand(command), qualifyScopedName);
   const subcommands = [
-    command
-      .command("ls")
-      .description("list named volumes with their agents and the tasks that use them")
-      .option("--owner <principal>", "only the volumes of this principal")
-      .option("--shared", "only the shared storage that tasks mount; without it, --json leaves that out")
-      .action(list),
-    showCommand(command).option("--owner <principal>", "the owner, if several have a volume of this name"),
     command
       .command("create")
       .description("create a volume ahead of its first use, to choose its size, agent or driver")
@@ -62,14 +63,12 @@ export function volumeCommand(): Command {
         parseVolumeDriver,
       )
       .option("--agent <agent>", "ID, name or hostname (default: the agent with the most free disk space)")
-      .option("--owner <principal>", OWNER_HELP)
       .action(create),
     command
       .command("resize")
       .description("change the size of a volume, also while tasks use it; deletes no data")
       .argument("<name>", NAME_HELP)
       .argument("<size>", SIZE_HELP)
-      .option("--owner <principal>", OWNER_HELP)
       .action(resize),
     command
       .command("move")
@@ -84,25 +83,27 @@ export function volumeCommand(): Command {
       .option("--no-wait", "return once the move has started")
       .option("--force", "stop the volume's tasks even if their service falls below its minimum")
       .option("--cancel", "cancel the move, and leave the volume where it is")
-      .option("--owner <principal>", OWNER_HELP)
       .action(move),
     command
       .command("rm")
       .description("delete volumes and their data; fails while a task uses them")
       .argument("<name...>", NAME_HELP)
-      .option("--owner <principal>", OWNER_HELP)
       .action(remove),
     ...addBackupCommands(command),
   ];
   addRepositoryCommand(command);
   addCephCommand(command);
-  for (const subcommand of subcommands)
+  for (const subcommand of subcommands) {
+    subcommand.option("--owner <principal>", OWNER_HELP);
     withNamespace(withSettings(subcommand, operatorSettings), qualifyScopedName);
+  }
   return command;
 }
 
-function showCommand(group: Command): Command {
-  return addShow(group, {
+function addShowCommand(group: Command): Command {
+  const owner = new Option("--owner <principal>", "the owner, if several have a volume of this name");
+  return addShow(group, operatorSettings, {
+    options: [owner],
     noun: "volume",
     description: "show a volume's size, agent and status, and the tasks that use it",
     argument: ["<name>", NAME_HELP],
@@ -162,28 +163,12 @@ async function list(flags: VolumeFlags & { readonly shared?: true }): Promise<vo
   }
 }
 
-function toRow({
-  name,
-  owner,
-  sizeMb,
-  hostname,
-  agentName = hostname,
-  status,
-  users,
-  driver,
-  isFree,
-  usage,
-}: VolumeInfo): readonly string[] {
+function toRow(volume: VolumeInfo): readonly string[] {
+  const { name, owner, sizeMb, status, users, driver, isFree, usage } = volume;
+  const agentName = shownName(volume);
   const agent = driver === undefined ? agentName : `${isFree ? "any" : agentName} (${driver})`;
-  return [
-    name,
-    owner,
-    `${sizeMb}`,
-    usage ? describeUsage(usage) : "-",
-    agent,
-    status,
-    users.map(({ taskId }) => taskId).join(", "),
-  ];
+  const tasks = users.map(({ taskId }) => taskId).join(", ");
+  return [name, owner, `${sizeMb}`, usage ? describeUsage(usage) : "-", agent, status, tasks];
 }
 
 function toSharedRow({ name, owner, device, users }: SharedStorageInfo): readonly string[] {
@@ -212,9 +197,7 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
   const volume = { name: normalize(name), ...ownerQuery(flags, listing) };
   if (flags.cancel === true) {
     await callLeader(clusterTarget(flags), "DELETE /tepui/v1/volumes/move", { query: volume });
-    if (flags.json === true) printJson({ canceled: volume.name });
-    else print(`Volume ${volume.name} is not moving.`);
-    return;
+    return printResult(flags, { canceled: volume.name }, `Volume ${volume.name} is not moving.`);
   }
   // A Ceph volume moves at once, so the masters require that its target has passed the check.
   const checksFirst =
@@ -228,11 +211,8 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
 }
 
 function printVolume(volume: VolumeInfo, flags: VolumeFlags): void {
-  if (flags.json === true) printJson(volume);
-  else
-    print(
-      `Volume ${volume.name} has ${volume.sizeMb} MB on ${isOnCeph(volume) ? "Ceph" : shownName(volume)}.`,
-    );
+  const place = isOnCeph(volume) ? "Ceph" : shownName(volume);
+  printResult(flags, volume, `Volume ${volume.name} has ${volume.sizeMb} MB on ${place}.`);
 }
 
 async function remove(names: readonly string[], flags: VolumeFlags): Promise<void> {

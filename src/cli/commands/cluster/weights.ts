@@ -4,8 +4,7 @@ import { Command, InvalidArgumentError } from "commander";
 import { clusterTarget, operatorQuery, operatorUpdate } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printList } from "../../output/table.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { addShow } from "../show.ts";
 
@@ -19,7 +18,13 @@ export function weightsCommand(): Command {
   withSettings(command.command("list"), [watchSetting, ...operatorSettings])
     .description("list the configured weights; all other roles have weight 1")
     .action(withWatch(list));
-  withSettings(showCommand(command), operatorSettings);
+  addShow(command, operatorSettings, {
+    noun: "weight",
+    description: "show the configured weight of a role",
+    argument: ["<role>", "name of the role"],
+    fetch: fetchWeights,
+    namesOf: ({ role }) => [role],
+  });
   withSettings(command.command("set"), operatorSettings)
     .description(
       "set the weights of the given roles; a role with weight 2 gets twice the fair share of one with weight 1",
@@ -31,16 +36,6 @@ export function weightsCommand(): Command {
     )
     .action(set);
   return command;
-}
-
-function showCommand(group: Command): Command {
-  return addShow(group, {
-    noun: "weight",
-    description: "show the configured weight of a role",
-    argument: ["<role>", "name of the role"],
-    fetch: fetchWeights,
-    namesOf: ({ role }) => [role],
-  });
 }
 
 /** @throws InvalidArgumentError */
@@ -56,17 +51,11 @@ export function parseWeight(text: string, previous: readonly WeightView[] = []):
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const weights = await fetchWeights(flags);
-  if (flags.json === true) printJson(weights);
-  else if (weights.length === 0)
-    print("All roles have the default weight of 1. Set one with: tepui weights set ROLE=WEIGHT");
-  else
-    print(
-      table(
-        ["ROLE", "WEIGHT"],
-        weights.map(({ role, weight }) => [role, String(weight)]),
-      ),
-    );
+  const none = "All roles have the default weight of 1. Set one with: tepui weights set ROLE=WEIGHT";
+  printList(flags, await fetchWeights(flags), none, {
+    ROLE: ({ role }) => role,
+    WEIGHT: ({ weight }) => weight,
+  });
 }
 
 async function set(weights: readonly WeightView[], flags: OperatorFlags): Promise<void> {

@@ -6,7 +6,7 @@ import { openRecording } from "../../client/recording.ts";
 import { parsePort } from "../../flags/common-settings.ts";
 import { withSourceArgument } from "../../flags/log-source.ts";
 import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printResult } from "../../output/terminal.ts";
 import { DEBUG_COMMANDS_HELP } from "./commands.ts";
 import { runDebugCommand } from "./dispatch.ts";
 import { runPrompt } from "./prompt.ts";
@@ -58,7 +58,7 @@ async function debug(source: string, args: readonly string[], flags: DebugFlags)
     await setImmediate();
     if (cancellation.isCanceled) throw new Error("interrupted");
   });
-  const show = (reply: Reply): void => (flags.json === true ? printJson(reply.json) : print(reply.lines));
+  const show = (reply: Reply): void => printResult(flags, reply.json, reply.lines);
   try {
     const session = await startDebugSession(source, history, flags.at);
     if (flags.ui === true) return await serveUi(session, flags.port, show);

@@ -2,7 +2,7 @@
 
 import { computePi, type PiResult } from "../../../frameworks/examples/pi.ts";
 import { Framework } from "../../../frameworks/sdk/index.ts";
-import type { LocalCluster, LocalProcess } from "../../../host/daemons/local-cluster.ts";
+import type { LocalCluster } from "../../../host/daemons/local-cluster.ts";
 import { fetchAnyStatus, leaderApi } from "../../client/masters.ts";
 import { createProgressBar } from "../../output/progress-bar.ts";
 import { print } from "../../output/terminal.ts";
@@ -21,14 +21,13 @@ export interface PiJobOptions {
   readonly cluster: LocalCluster;
   /** Image for the tasks; null for plain processes. */
   readonly image: string | null;
-  readonly startedMs: number;
   readonly onFirstLaunch: () => void;
 }
 
 /** Runs the job and prints its progress and result. @throws Error if a task was lost or failed */
 export async function runPiJob(options: PiJobOptions): Promise<void> {
   const { cluster } = options;
-  const timeline = createTimeline(() => performance.now());
+  const timeline = createTimeline();
   const masters = cluster.masters.map(({ api }) => api);
   const leader = await waitForLeader(masters);
   timeline.note("elected", `${leader.id} elected in term ${leader.term}`);
@@ -145,13 +144,10 @@ async function killLeader(cluster: LocalCluster, timeline: Timeline): Promise<vo
   if (victim === undefined) return;
   timeline.note("killed", `leading master ${victim.name} (pid ${victim.pid()}) killed with SIGKILL`);
   await victim.stop("SIGKILL");
-  const next = await waitForLeader(otherMasters(cluster, victim), old.id);
+  const others = cluster.masters.filter((master) => master !== victim).map(({ api }) => api);
+  const next = await waitForLeader(others, old.id);
   timeline.note("reelected", `new leader ${next.id} elected in term ${next.term}`);
   victim.start();
-}
-
-function otherMasters(cluster: LocalCluster, victim: LocalProcess): string[] {
-  return cluster.masters.filter((master) => master !== victim).map(({ api }) => api);
 }
 
 export interface Leader {

@@ -8,12 +8,12 @@ export interface Timeline {
   lines(): readonly string[];
 }
 
-export function createTimeline(nowMs: () => number): Timeline {
-  const start = nowMs();
+export function createTimeline(): Timeline {
+  const start = performance.now();
   const notes = new Map<string, { readonly at: number; readonly text: string }>();
   return {
     note(key, text) {
-      if (!notes.has(key)) notes.set(key, { at: nowMs() - start, text });
+      if (!notes.has(key)) notes.set(key, { at: performance.now() - start, text });
     },
     between(from, to) {
       const a = notes.get(from);

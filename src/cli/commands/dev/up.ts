@@ -115,7 +115,6 @@ export function upCommand(): Command {
 }
 
 async function up(given: UpFlags, command: Command): Promise<void> {
-  const startedMs = performance.now();
   const flags = await forClusterNetwork(given, command);
   const stopRequested = untilStopped();
   const dataDirectory =
@@ -124,7 +123,7 @@ async function up(given: UpFlags, command: Command): Promise<void> {
   const runtime = await chooseRuntime(flags.runtime, dataDirectory);
   let isClean = false;
   try {
-    isClean = await runCluster(runtime, { flags, dataDirectory, isResumed, startedMs, stopRequested });
+    isClean = await runCluster(runtime, { flags, dataDirectory, isResumed, stopRequested });
   } finally {
     await runtime.close();
     const failed = process.exitCode === EXIT.failed;
@@ -171,7 +170,6 @@ interface UpRun {
   readonly dataDirectory: string;
   /** An earlier run has used the data directory. */
   readonly isResumed: boolean;
-  readonly startedMs: number;
   readonly stopRequested: ReturnType<typeof untilStopped>;
 }
 
@@ -206,7 +204,7 @@ async function runCluster(
   );
   try {
     const outcome = await Promise.race([
-      runExample(flags, cluster, runtime, run).then(() => announce(flags, dataDirectory)),
+      runExample(flags, cluster, runtime, run.isResumed).then(() => announce(flags, dataDirectory)),
       run.stopRequested,
     ]);
     if (outcome === "done" && flags.once !== true) {
@@ -242,7 +240,7 @@ async function runExample(
   flags: UpFlags,
   cluster: LocalCluster,
   runtime: PreparedRuntime,
-  { isResumed, startedMs }: Pick<UpRun, "isResumed" | "startedMs">,
+  isResumed: boolean,
 ): Promise<void> {
   const masters = cluster.masters.map(({ api }) => api);
   if (isResumed) await waitForAgents((await waitForLeader(masters)).api, flags.agents);
@@ -250,7 +248,6 @@ async function runExample(
     await runPiJob({
       cluster,
       image: runtime.image,
-      startedMs,
       // Starting the services earlier would delay the first task.
       onFirstLaunch: () => cluster.services?.start(),
     });

@@ -1,6 +1,6 @@
 // `tepui setup`: generates a ready-to-copy directory for each machine of a secured cluster.
 import { existsSync } from "node:fs";
-import { access, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { newStoreKey } from "../../../host/auth/store-key.ts";
@@ -320,16 +320,9 @@ export async function renew(dir: string, plan: ClusterPlan): Promise<void> {
 
 /** Reads the machines that the directory already contains. */
 export async function readPlan(dir: string): Promise<SavedPlan> {
-  try {
-    return JSON.parse(await readFile(join(dir, "machines.json"), "utf8"));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-  }
-  const exists = await access(dir).then(
-    () => true,
-    () => false,
-  );
-  if (exists)
+  const saved = await readIfPresent(join(dir, "machines.json"));
+  if (saved !== null) return JSON.parse(saved);
+  if (existsSync(dir))
     throw new Error(`${dir} already exists and was not created by tepui setup: choose another directory`);
   return { masters: [], agents: [] };
 }
@@ -402,12 +395,9 @@ async function loadOrCreateStoreKey(dir: string): Promise<string> {
 }
 
 async function loadOrCreateCa(dir: string, file: string, name: string): Promise<KeyPair> {
-  const [cert, key] = [join(dir, `${file}.pem`), join(dir, `${file}.key`)];
-  try {
-    return { cert: await readFile(cert, "utf8"), key: await readFile(key, "utf8") };
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-  }
+  const cert = await readIfPresent(join(dir, `${file}.pem`));
+  const key = await readIfPresent(join(dir, `${file}.key`));
+  if (cert !== null && key !== null) return { cert, key };
   const created = await createCa(name, Date.now());
   await write(dir, { [`${file}.pem`]: created.cert, [`${file}.key`]: created.key });
   return created;

@@ -4,19 +4,18 @@
 import type { Command } from "commander";
 import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import type { Removals } from "../../../host/definitions/client.ts";
-import { type Fields, readDefinitions } from "../../../host/definitions/definition-files.ts";
+import { readDefinitions } from "../../../host/definitions/definition-files.ts";
 import { type DesiredJob, planJobs, sendJob, toDesiredJob } from "../../../host/definitions/job-plan.ts";
 import { type Preview, previewLines, type SpecChange } from "../../../host/definitions/preview.ts";
 import { qualifyJobDefinition } from "../../../host/definitions/relative-names.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
-import { fetchJobs, type JobView } from "../../client/jobs.ts";
+import { fetchJobs } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { dropVolumesSetting, type FileFlags, withFiles } from "../../flags/definition-files.ts";
 import { warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { type CommandResult, printResult } from "../../output/result.ts";
-import { printNotice } from "../../output/terminal.ts";
+import { type CommandResult, printNotice, printResult } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { nextRunLines } from "./next-runs.ts";
 import { reportDefiners, reportEarlierSuccesses } from "./notices.ts";
@@ -40,7 +39,8 @@ export function addApply(parent: Command): void {
     const client = await createServicesClient(flags);
     const plan = await prepareJobs(client, jobs, flags);
     if (flags.dryRun !== true) await sendJobs(client, plan, flags);
-    printResult(await reportJobs(client, plan, flags), flags);
+    const { json, lines } = await reportJobs(client, plan, flags);
+    printResult(flags, json, lines);
   });
 }
 
@@ -107,15 +107,6 @@ export function activeRunNotices(
       (name) =>
         `${name}: waiting and running runs keep the old definition; to change their priority, limit or resources, run tepui job update ${name}; to replace them, run tepui job stop ${name}, then tepui job start ${name}`,
     );
-}
-
-export async function defineJob(
-  client: ServicesClient,
-  body: Fields,
-  exists: boolean,
-  removals: Removals,
-): Promise<JobView> {
-  return await sendJob(client, { body, exists, chronos: undefined }, removals);
 }
 
 function resultLines(changes: readonly SpecChange[], isPending: boolean): readonly string[] {

@@ -7,7 +7,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { COUNTS_ONLY, jobPath, type RunSummary, type RunView } from "../../client/jobs.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import { exitColumns } from "../../output/exit-columns.ts";
-import { table } from "../../output/table.ts";
+import { tableOf } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
 import { readStderrTail } from "../explain/diagnosis.ts";
 import { locateRunTasks } from "./logs.ts";
@@ -19,23 +19,11 @@ const STDERR_TASKS_MAX = 3;
 export async function failureLines(
   client: ServicesClient,
   jobId: string,
-  {
-    id,
-    counts,
-    failedIndices = "",
-    failures = [],
-    isSubmission,
-  }: RunSummary & { readonly isSubmission?: boolean },
+  run: RunSummary & { readonly isSubmission?: boolean },
   masters: readonly string[],
 ): Promise<readonly Line[]> {
-  const exits = exitColumns(failures);
-  const rows = failures.map((task) => [
-    `${task.index}`,
-    task.host,
-    ...exits.cells(task),
-    task.message ?? task.status,
-  ]);
-  const unlisted = (counts?.failed ?? 0) - rows.length;
+  const { id, counts, failedIndices = "", failures = [], isSubmission } = run;
+  const unlisted = (counts?.failed ?? 0) - failures.length;
   const target = isSubmission === true ? id : `${jobName(jobId)} --run ${id}`;
   const { retryRefusal } = await client
     .get<RetryCheck>(jobPath(jobId, `/runs/${id}?check=retry&${COUNTS_ONLY}`))
@@ -43,7 +31,12 @@ export async function failureLines(
   return [
     "",
     `Failed tasks of run ${id}: ${shortened(failedIndices)}`,
-    ...table(["INDEX", "HOST", ...exits.headers, "REASON"], rows),
+    ...tableOf(failures, {
+      INDEX: ({ index }) => `${index}`,
+      HOST: ({ host }) => host,
+      ...exitColumns(failures),
+      REASON: ({ message, status }) => message ?? status,
+    }),
     ...(unlisted > 0 ? [`and ${unlisted} more`] : []),
     ...(await stderrLines(client, jobId, id, masters).catch((error: unknown) => ["", unavailable(error)])),
     "",

@@ -51,7 +51,8 @@ export async function followRun(
     process.exit(EXIT.interrupted);
   };
   process.once("SIGINT", onInterrupt);
-  let [lastPrinted, latest] = ["", started];
+  let lastPrinted = "";
+  let latest = started;
   const output = copyLogs((tasks) => tasksOfRun(jobId, started.id, tasks).filter(isNew), "", {
     master: flags.master,
     follow: () => latest.completedAt === null,
@@ -62,7 +63,8 @@ export async function followRun(
     if ((run.drains ?? 0) > (latest.drains ?? 0))
       printNotice(`${name}: an agent was drained, so its tasks are queued again`);
     if (state !== lastPrinted) printNotice(`${name}: ${state}`);
-    [lastPrinted, latest] = [state, run];
+    lastPrinted = state;
+    latest = run;
   });
   const outputError = await output;
   process.removeListener("SIGINT", onInterrupt);

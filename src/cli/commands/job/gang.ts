@@ -4,7 +4,7 @@ import { jobPath, type RunView } from "../../client/jobs.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import type { Setting } from "../../flags/settings.ts";
 import { exitColumns } from "../../output/exit-columns.ts";
-import { table } from "../../output/table.ts";
+import { tableOf } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
 
 export const gangSettings = [
@@ -43,13 +43,12 @@ export function toGangFields({ gang, colocateBy, untilRank0 }: GangFlags): GangF
 
 export async function rankLines(client: ServicesClient, jobId: string, id: string): Promise<readonly Line[]> {
   const { tasks } = await client.get<RunView>(jobPath(jobId, `/runs/${id}`));
-  const exits = exitColumns(tasks);
-  const rows = tasks.map((task) => [
-    `${task.index}`,
-    task.status.replace("TASK_", "").toLowerCase(),
-    task.host,
-    task.id,
-    ...exits.cells(task),
-  ]);
-  return rows.length === 0 ? [] : ["", ...table(["RANK", "STATE", "HOST", "TASK", ...exits.headers], rows)];
+  const lines = tableOf(tasks, {
+    RANK: ({ index }) => `${index}`,
+    STATE: ({ status }) => status.replace("TASK_", "").toLowerCase(),
+    HOST: ({ host }) => host,
+    TASK: ({ id }) => id,
+    ...exitColumns(tasks),
+  });
+  return tasks.length === 0 ? [] : ["", ...lines];
 }

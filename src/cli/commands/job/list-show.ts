@@ -7,6 +7,7 @@ import { activeRunState } from "../../../frameworks/jobs/core/summary.ts";
 import { hasDisabledDependency } from "../../../frameworks/jobs/definitions/dependencies.ts";
 import { configLines } from "../../../host/definitions/config-summary.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
+import { formatCount } from "../../../kernel/text/format-count.ts";
 import {
   fetchJobs,
   formatTimestamp,
@@ -24,8 +25,8 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { isInScope } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { exitColumns } from "../../output/exit-columns.ts";
-import { table, truncateCell } from "../../output/table.ts";
-import { type Line, messageLines, print, printJson } from "../../output/terminal.ts";
+import { table, tableOf, truncateCell } from "../../output/table.ts";
+import { type Line, messageLines, print, printJson, printResult } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchCausesLine, fetchDiagnoses } from "../explain/diagnosis.ts";
 import { expectedStartLines, tryFetchQueue } from "../explain/queue.ts";
@@ -75,14 +76,11 @@ async function list(filter: string | undefined, flags: ServiceFlags): Promise<vo
       isInScope(pathOfJob(id), flags) &&
       [id, pathOfJob(id)].some((name) => name.toLowerCase().includes(term)),
   );
-  if (flags.json === true) printJson(matching);
-  else if (matching.length > 0) print(jobsTable(matching));
-  else
-    print(
-      filter === undefined
-        ? "No jobs are defined. Create one with tepui job run, or list submissions with tepui job runs."
-        : "No matching jobs.",
-    );
+  const none =
+    filter === undefined
+      ? "No jobs are defined. Create one with tepui job run, or list submissions with tepui job runs."
+      : "No matching jobs.";
+  printResult(flags, matching, matching.length === 0 ? none : jobsTable(matching));
 }
 
 function jobsTable(jobs: readonly JobView[]): readonly Line[] {
@@ -148,7 +146,7 @@ async function runLines(
     "",
     `Command:    ${command}`,
     `Tasks:      ${formatCounts(run)}`,
-    `Per task:   ${cpus} ${cpus === 1 ? "CPU" : "CPUs"}, ${mem} MB${gpus > 0 ? `, ${gpus} ${gpus === 1 ? "GPU" : "GPUs"}` : ""}`,
+    `Per task:   ${formatCount(cpus, "CPU")}, ${mem} MB${gpus > 0 ? `, ${formatCount(gpus, "GPU")}` : ""}`,
     `Time limit: ${formatTimeLimit(timeLimitSeconds ?? undefined)}`,
     ...(isActive(run) ? [] : [`Finished:   ${formatTimestamp(run.completedAt)} UTC`]),
     ...(reason === undefined ? [] : ["", ...messageLines(`waiting: ${reason}`)]),
@@ -159,18 +157,16 @@ async function runLines(
 }
 
 export function detailsTable(runs: readonly RunDetail[]): readonly Line[] {
-  const exits = exitColumns(runs);
-  const rows = runs.map((run) => [
-    run.id,
-    jobName(run.jobId),
-    run.owner ?? "-",
-    run.outcome ?? stateOf(run),
-    `${run.priority}`,
-    formatTimestamp(run.createdAt),
-    ...exits.cells(run),
-    formatNotes(run),
-  ]);
-  return table(["RUN", "NAME", "OWNER", "STATE", "PRIORITY", "CREATED (UTC)", ...exits.headers, ""], rows);
+  return tableOf(runs, {
+    RUN: ({ id }) => id,
+    NAME: ({ jobId }) => jobName(jobId),
+    OWNER: ({ owner }) => owner ?? "-",
+    STATE: (run) => run.outcome ?? stateOf(run),
+    PRIORITY: ({ priority }) => `${priority}`,
+    "CREATED (UTC)": ({ createdAt }) => formatTimestamp(createdAt),
+    ...exitColumns(runs),
+    "": formatNotes,
+  });
 }
 
 function stateOf({ status, hold, counts, stopped }: ListedRun): string {
@@ -225,77 +221,41 @@ async function listRuns(name: string | undefined, flags: ServiceFlags): Promise<
   const listed = runs
     .filter(({ jobId }) => target !== undefined || isInScope(pathOfJob(jobId), flags))
     .reverse();
-  if (flags.json === true) printJson(listed);
-  else
-    print(listed.length === 0 ? "There are no runs. Start one with tepui job submit." : detailsTable(listed));
+  const none = "There are no runs. Start one with tepui job submit.";
+  printResult(flags, listed, listed.length === 0 ? none : detailsTable(listed));
 }
 
 function listRunsOfJob(job: JobView, flags: ServiceFlags): void {
   const { id: name, activeRuns = [], history } = job;
   const [, ...lines] = runsTable(job);
-  if (flags.json === true) printJson({ activeRuns, history });
-  else
-    print(
-      lines.length === 0
-        ? `${jobName(name)} has not run yet; start it with tepui job start ${jobName(name)}`
-        : lines,
-    );
+  const none = `${jobName(name)} has not run yet; start it with tepui job start ${jobName(name)}`;
+  printResult(flags, { activeRuns, history }, lines.length === 0 ? none : lines);
 }
 
 function runsTable(job: JobView): readonly Line[] {
   const runs = runsOf(job);
-  const exits = exitColumns(runs);
   const isShared = new Set(runs.map(({ owner }) => owner)).size > 1;
-  const ownerCell = (text = "-") => (isShared ? [text] : []);
-  const rows = runs.map((run) => [
-    ...runRow(run),
-    ...exits.cells(run),
-    ...ownerCell(run.owner),
-    formatNotes(run),
-  ]);
-  const counts = ["WAITING", "RUNNING", "SUCCEEDED", "FAILED"];
-  return rows.length === 0
-    ? []
-    : [
-        "",
-        ...table(
-          [
-            "RUN",
-            "STATE",
-            ...counts,
-            "CREATED (UTC)",
-            "FINISHED",
-            ...exits.headers,
-            ...ownerCell("OWNER"),
-            "",
-          ],
-          rows,
-        ),
-      ];
-}
-
-function runRow(run: ListedRun): readonly string[] {
-  const { id, counts, createdAt, finishedAt } = run;
-  return [
-    id,
-    stateOf(run),
-    ...[counts?.waiting, counts?.running, counts?.succeeded, counts?.failed].map(
-      (count) => `${count ?? "-"}`,
-    ),
-    formatTimestamp(createdAt),
-    formatTimestamp(finishedAt),
-  ];
+  const lines = tableOf(runs, {
+    RUN: ({ id }) => id,
+    STATE: stateOf,
+    WAITING: ({ counts }) => counts?.waiting ?? "-",
+    RUNNING: ({ counts }) => counts?.running ?? "-",
+    SUCCEEDED: ({ counts }) => counts?.succeeded ?? "-",
+    FAILED: ({ counts }) => counts?.failed ?? "-",
+    "CREATED (UTC)": ({ createdAt }) => formatTimestamp(createdAt),
+    FINISHED: ({ finishedAt }) => formatTimestamp(finishedAt),
+    ...exitColumns(runs),
+    OWNER: isShared && (({ owner = "-" }) => owner),
+    "": formatNotes,
+  });
+  return runs.length === 0 ? [] : ["", ...lines];
 }
 
 function formatNotes({ message, preemptions = 0, drains = 0, revocable }: RunSummary): string {
-  const preempted =
-    preemptions === 0 ? [] : [`${preemptions} ${preemptions === 1 ? "preemption" : "preemptions"}`];
-  const drained =
-    drains === 0 ? [] : [`${drains} ${drains === 1 ? "attempt" : "attempts"} requeued by a drain`];
   return [
     ...(message === undefined ? [] : [message]),
-    ...preempted,
-    ...drained,
+    ...(preemptions === 0 ? [] : [formatCount(preemptions, "preemption")]),
+    ...(drains === 0 ? [] : [`${formatCount(drains, "attempt")} requeued by a drain`]),
     ...(revocable === true ? ["revocable"] : []),
   ].join("; ");
 }

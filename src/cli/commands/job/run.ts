@@ -6,6 +6,7 @@ import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import { fromCrontab, withDayMatch } from "../../../frameworks/jobs/schedule/cron.ts";
 import type { Fields } from "../../../host/definitions/definition-files.ts";
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
+import { sendJob } from "../../../host/definitions/job-plan.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJob, type JobView } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -14,10 +15,9 @@ import { labelSetting, warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { toOption } from "../../flags/setting-values.ts";
 import { type FlagsOf, type Setting, withSettings } from "../../flags/settings.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printResult } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { undefinedIfNotFound } from "../service/progress.ts";
-import { defineJob } from "./apply.ts";
 import { followSettings } from "./follow.ts";
 import { withJobNetwork } from "./network.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
@@ -89,10 +89,9 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   if (strayFlag !== undefined)
     return command.error(`error: ${strayFlag} redefines the job, so its command or --image is also required`);
   const complete = await withUpload(name, await withJobNetwork(client, name, flags));
-  const job = hasDefinition
-    ? await defineJob(client, toJobDefinition(name, args, complete, existing), exists, flags)
-    : undefined;
-  if (job === undefined) return await startRun(client, name, { env: environmentOf(flags) }, flags);
+  if (!hasDefinition) return await startRun(client, name, { env: environmentOf(flags) }, flags);
+  const body = toJobDefinition(name, args, complete, existing);
+  const job: JobView = await sendJob(client, { body, exists, chronos: undefined }, flags);
   const before = exists ? [existing] : [];
   await reportDefiners(
     client,
@@ -110,8 +109,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   if (parsed.ok && (parsed.value.run.gang !== true || (cron ?? after) !== undefined))
     await warnOfNeverFitting(flags.master, [[jobName(job.id), describeRun(job.id, parsed.value.run)]]);
   if ((cron ?? after) === undefined) return await startRun(client, name, {}, flags);
-  if (flags.json === true) return printJson(job);
-  print([
+  printResult(flags, job, [
     `${jobName(name)} ${exists ? "updated" : "created"}`,
     ...nextRunLinesOfResponse(job.schedules, Date.now()),
   ]);

@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
 import type { RetryRequest, RunParameters } from "../../../frameworks/jobs/definitions/types.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { fetchJob, jobPath, type RunView, selectRun } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
@@ -76,11 +77,8 @@ async function retry(name: string, flags: RetryFlags, command: Command): Promise
     "jobId" in target ? [target.jobId, flags.run ?? target.id] : [name, selectRun(target, flags.run).id];
   const path = jobPath(jobId, `/runs/${runId}`);
   const before = await client.get<RunView>(path);
-  const request: RetryRequest = {
-    all,
-    ...(mem !== undefined && { mem }),
-    ...(timeLimit !== undefined && { timeLimitSeconds: Math.ceil(timeLimit) }),
-  };
+  const timeLimitSeconds = timeLimit && Math.ceil(timeLimit);
+  const request: RetryRequest = { all, ...omitUndefined({ mem, timeLimitSeconds }) };
   const retried = await client.send<RunView>("POST", `${path}/actions/retry`, request);
   const attempts = new Map(before.tasks.map(({ id, index }) => [index, parseTaskId(id)?.attempt ?? 0]));
   await followRun(client, jobId, retried, flags, ({ id }) => {

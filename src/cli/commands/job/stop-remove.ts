@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { sortByDependencies } from "../../../frameworks/jobs/definitions/dependencies.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
-import { type JobView, jobPath } from "../../client/jobs.ts";
+import { jobPath } from "../../client/jobs.ts";
 import {
   changeRuns,
   fetchRuns,
@@ -61,13 +61,8 @@ async function stop(names: readonly string[], flags: StopFlags, command: Command
   const [name = "", ...others] = names;
   if (flags.run !== undefined && others.length > 0) return command.error("error: --run takes one job name");
   const client = await createServicesClient(flags);
-  const ids =
-    flags.run === undefined
-      ? await resolveActive(client, names, flags)
-      : selectRuns(
-          { id: name, activeRuns: (await queryRuns(client, { name })).runs.filter(isActive) },
-          flags.run,
-        );
+  if (flags.run !== undefined) await requireActiveRun(client, name, flags.run);
+  const ids = flags.run === undefined ? await resolveActive(client, names, flags) : [flags.run];
   const result = await changeRuns(client, "stop", ids);
   const runs = result.runs.filter(({ outcome }) => outcome === null || outcome === "stopped");
   reportOwners("stopped", { ...result, runs });
@@ -76,16 +71,11 @@ async function stop(names: readonly string[], flags: StopFlags, command: Command
   throwErrors(result);
 }
 
-function selectRuns(
-  { id: jobId, activeRuns = [] }: Pick<JobView, "id" | "activeRuns">,
-  only: string | undefined,
-): readonly string[] {
+async function requireActiveRun(client: ServicesClient, jobId: string, id: string): Promise<void> {
+  const { runs } = await queryRuns(client, { name: jobId });
   const name = jobName(jobId);
-  const ids = idsOf(activeRuns);
-  if (only !== undefined && !ids.includes(only))
-    throw new NotFoundError(`job ${name} has no active run ${only}; see tepui job runs ${name}`);
-  if (ids.length === 0) throw new NotFoundError(`job ${name} has no active runs`);
-  return only === undefined ? ids : [only];
+  if (!idsOf(runs.filter(isActive)).includes(id))
+    throw new NotFoundError(`job ${name} has no active run ${id}; see tepui job runs ${name}`);
 }
 
 async function removeAll(names: readonly string[], flags: RemoveFlags): Promise<void> {

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { RunUpdate } from "../../../frameworks/jobs/definitions/run-requests.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { changeRuns, fetchRuns, idsOf, isActive, throwErrors } from "../../client/runs.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -46,12 +47,7 @@ async function update(names: readonly string[], flags: UpdateFlags, command: Com
   const { priority, cpus, mem, timeLimit } = flags;
   if ((priority ?? cpus ?? mem ?? timeLimit) === undefined)
     return command.error("error: pass --priority, --time-limit, --cpus or --mem");
-  const changes = {
-    ...(priority !== undefined && { priority }),
-    ...(cpus !== undefined && { cpus }),
-    ...(mem !== undefined && { mem }),
-    ...(timeLimit !== undefined && { timeLimitSeconds: Math.ceil(timeLimit) }),
-  };
+  const changes = omitUndefined({ priority, cpus, mem, timeLimitSeconds: timeLimit && Math.ceil(timeLimit) });
   await change(names, changes, "updated", flags);
 }
 

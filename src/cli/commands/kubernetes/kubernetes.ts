@@ -7,8 +7,8 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { yesSetting } from "../../output/confirm.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { printList, table } from "../../output/table.ts";
+import { print, printJson, printResult } from "../../output/terminal.ts";
 import { fetchCluster, fetchClusters, fetchKubeconfig } from "./client.ts";
 import { addContext, type ContextFlags } from "./context.ts";
 import { formatKubeconfig, kubeconfigPath } from "./kubeconfig-file.ts";
@@ -52,29 +52,16 @@ export function kubernetesCommand(): Command {
 
 async function list(flags: ServiceFlags): Promise<void> {
   const clusters = await fetchClusters(await createServicesClient(flags), flags);
-  if (flags.json === true) printJson(clusters);
-  else if (clusters.length === 0)
-    print("No Kubernetes clusters. Create one with: tepui kubernetes create NAME");
-  else
-    print(
-      table(
-        ["NAME", "NAMESPACE", "VERSION", "CONTROL PLANE", "NODES", "PODS", "STATUS"],
-        clusters.map(toRow),
-      ),
-    );
-}
-
-function toRow(cluster: ClusterView): readonly string[] {
-  const { name, namespace, replicas, status } = cluster;
-  return [
-    name,
-    namespace ?? "-",
-    status.version ?? "-",
-    `${status.controlPlane.filter(({ state }) => state === "ready").length}/${replicas}`,
-    `${status.nodes.length}`,
-    `${status.pods.running}`,
-    describeStatus(cluster),
-  ];
+  printList(flags, clusters, "No Kubernetes clusters. Create one with: tepui kubernetes create NAME", {
+    NAME: ({ name }) => name,
+    NAMESPACE: ({ namespace }) => namespace ?? "-",
+    VERSION: ({ status }) => status.version ?? "-",
+    "CONTROL PLANE": ({ status, replicas }) =>
+      `${status.controlPlane.filter(({ state }) => state === "ready").length}/${replicas}`,
+    NODES: ({ status }) => status.nodes.length,
+    PODS: ({ status }) => status.pods.running,
+    STATUS: describeStatus,
+  });
 }
 
 async function show(name: string, flags: ServiceFlags): Promise<void> {
@@ -126,8 +113,7 @@ async function kubeconfig(
     flags.merge === true
       ? await addContext(kubeconfigPath(), issued, flags)
       : formatKubeconfig(issued.config).trimEnd().split("\n");
-  if (flags.json === true) printJson(issued.config);
-  else print(lines);
+  printResult(flags, issued.config, lines);
 }
 
 function describeStatus({ status: { phase, reason } }: ClusterView): string {

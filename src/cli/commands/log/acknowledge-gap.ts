@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { hasCode } from "../../../kernel/errors.ts";
 import { GAP_FILE } from "../../../log/index.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { type OutputFlags, printResult } from "../../output/terminal.ts";
 
 export function acknowledgeGapCommand(): Command {
   return new Command("acknowledge-gap")
@@ -14,7 +14,7 @@ export function acknowledgeGapCommand(): Command {
     .action(acknowledge);
 }
 
-async function acknowledge(directory: string, { json }: { readonly json?: true }): Promise<void> {
+async function acknowledge(directory: string, flags: OutputFlags): Promise<void> {
   const archive = join(directory, "log", "archive");
   const names = await readdir(archive).catch((error: unknown) => {
     throw hasCode(error, "ENOENT", "ENOTDIR")
@@ -23,11 +23,9 @@ async function acknowledge(directory: string, { json }: { readonly json?: true }
   });
   const gaps = names.filter((name) => GAP_FILE.test(name));
   for (const name of gaps) await rm(join(archive, name));
-  if (json) printJson({ acknowledged: gaps.length > 0 });
-  else
-    print(
-      gaps.length > 0
-        ? "Acknowledged the gap. A running master notices that within seconds."
-        : "This master reports no gap.",
-    );
+  const text =
+    gaps.length > 0
+      ? "Acknowledged the gap. A running master notices that within seconds."
+      : "This master reports no gap.";
+  printResult(flags, { acknowledged: gaps.length > 0 }, text);
 }

@@ -21,7 +21,7 @@ import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
 import { type FlagsOf, type Setting, validated, withSettings } from "../../flags/settings.ts";
 import { changedTimeLimits, namespaceTimeSettings } from "../../flags/time-limit-flags.ts";
 import { yesSetting } from "../../output/confirm.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printResult } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { formatQuotaError } from "../cluster/quota.ts";
 import { storeOvercommitment, unboundedQuotaNote } from "./limit-notes.ts";
@@ -210,7 +210,7 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
   };
   await sendChanges(flags, "POST /tepui/v1/namespaces", { body: namespace });
   const created = await fetchNamespace(name, flags);
-  printResult(created, flags);
+  printNamespace(created, flags);
   for (const warning of await policyWarnings(created.name, flags)) print(warning, process.stderr);
   if (flags.limit === undefined && Object.keys(created.limits).length === 0)
     print(unboundedQuotaNote(created.name, created.policy.max?.share), process.stderr);
@@ -272,22 +272,13 @@ async function fetchAll(flags: OperatorFlags): Promise<readonly NamespaceInfo[]>
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const namespaces = await fetchAll(flags);
-  if (flags.json === true) printJson(namespaces);
-  else if (namespaces.length === 0)
-    print("No namespaces. An administrator creates one with: tepui namespace create NAME");
-  else printNamespaces(namespaces);
+  printNamespaces(await fetchAll(flags), flags);
 }
 
 async function show(given: string | undefined, flags: OperatorFlags & NamespaceFlags): Promise<void> {
   const name = given ?? flags.namespace;
   if (name === undefined) throw new Error("name a namespace; tepui namespace ls lists them");
-  printResult(await fetchNamespace(name, flags), flags);
-}
-
-function printResult(namespace: NamespaceInfo, flags: OperatorFlags): void {
-  if (flags.json === true) printJson(namespace);
-  else printNamespace(namespace);
+  printNamespace(await fetchNamespace(name, flags), flags);
 }
 
 async function addMember(
@@ -298,14 +289,18 @@ async function addMember(
   const { role } = flags;
   const input = { params: { name, member }, body: { role } };
   await callLeader(clusterTarget(flags), "PUT /tepui/v1/namespaces/{name}/members/{member+}", input);
-  report(flags, { namespace: name, member, role }, `${member} has the role ${role} in namespace ${name}.`);
+  printResult(
+    flags,
+    { namespace: name, member, role },
+    `${member} has the role ${role} in namespace ${name}.`,
+  );
 }
 
 async function removeMember(name: string, text: string, flags: OperatorFlags): Promise<void> {
   const member = resolveMember(await fetchNamespace(name, flags), text);
   const params = { name, member };
   await callLeader(clusterTarget(flags), "DELETE /tepui/v1/namespaces/{name}/members/{member+}", { params });
-  report(flags, { namespace: name, removed: member }, `Removed ${member} from namespace ${name}.`);
+  printResult(flags, { namespace: name, removed: member }, `Removed ${member} from namespace ${name}.`);
 }
 
 async function bindUser(
@@ -319,7 +314,7 @@ async function bindUser(
   await sendChanges(flags, "PUT /tepui/v1/namespaces/{name}", { params: { name }, body: { unixUser } });
   const after = await fetchNamespace(name, flags);
   const outcome = user === undefined ? "has no Unix user" : `runs tasks as ${user}`;
-  report(
+  printResult(
     flags,
     { namespace: name, member, user: user ?? null },
     `${member} ${outcome} in namespace ${name}.`,
@@ -341,12 +336,7 @@ async function warnAboutExposure(name: string, flags: OperatorFlags): Promise<vo
 
 async function release(member: string, flags: OperatorFlags): Promise<void> {
   await callLeader(clusterTarget(flags), "DELETE /tepui/v1/confined-principals", { query: { name: member } });
-  report(flags, { released: member }, `${member} is no longer confined to its namespaces.`);
-}
-
-function report({ json }: OperatorFlags, result: object, message: string): void {
-  if (json === true) printJson(result);
-  else print(message);
+  printResult(flags, { released: member }, `${member} is no longer confined to its namespaces.`);
 }
 
 async function fetchNamespace(name: string, flags: OperatorFlags): Promise<NamespaceInfo> {

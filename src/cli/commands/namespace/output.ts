@@ -6,22 +6,33 @@ import { defaultTimeLimit, describeTimeLimits } from "../../../access/time-limit
 import { RULE_NAMES } from "../../../access/workload-policy.ts";
 import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
 import { formatAmounts } from "../../flags/resource-amounts.ts";
-import { table } from "../../output/table.ts";
-import { print } from "../../output/terminal.ts";
+import { printList, table } from "../../output/table.ts";
+import { type OutputFlags, print, printJson } from "../../output/terminal.ts";
 
-export function printNamespaces(namespaces: readonly NamespaceInfo[]): void {
-  const rows = namespaces.map(({ name, guarantees, limits, allocated, members, yourRole }) => [
-    name,
-    ...[guarantees, limits, allocated].map(formatAmounts),
-    String(members.length),
-    yourRole ?? "-",
-  ]);
-  print(table(["NAMESPACE", "GUARANTEED", "LIMIT", "ALLOCATED", "MEMBERS", "YOUR ROLE"], rows));
+export function printNamespaces(namespaces: readonly NamespaceInfo[], flags: OutputFlags): void {
+  printList(
+    flags,
+    namespaces,
+    "No namespaces. An administrator creates one with: tepui namespace create NAME",
+    {
+      NAMESPACE: ({ name }) => name,
+      GUARANTEED: ({ guarantees }) => formatAmounts(guarantees),
+      LIMIT: ({ limits }) => formatAmounts(limits),
+      ALLOCATED: ({ allocated }) => formatAmounts(allocated),
+      MEMBERS: ({ members }) => members.length,
+      "YOUR ROLE": ({ yourRole }) => yourRole ?? "-",
+    },
+  );
 }
 
-export function printNamespace(namespace: NamespaceInfo): void {
+export function printNamespace(namespace: NamespaceInfo, flags: OutputFlags): void {
+  if (flags.json === true) printJson(namespace);
+  else printDetails(namespace);
+}
+
+function printDetails(namespace: NamespaceInfo): void {
   const { name, members, policy } = namespace;
-  printNamespaces([namespace]);
+  printNamespaces([namespace], {});
   print("");
   const memberRows = members.map((member) =>
     member.principal === undefined
@@ -33,12 +44,10 @@ export function printNamespace(namespace: NamespaceInfo): void {
   else print(table(["MEMBER", "ROLE", "TOKEN ID"], memberRows));
   print("");
   const userRows = (policy.unixUsers ?? []).map(({ principal, user }) => [principal, user]);
-  if (userRows.length > 0) {
-    print(table(["PRINCIPAL", "UNIX USER"], userRows));
-    print("");
-  }
+  if (userRows.length > 0) print([...table(["PRINCIPAL", "UNIX USER"], userRows), ""]);
   const limitRows = MAXIMUM_NAMES.map((each) => {
-    const [{ per }, used] = [MAXIMA[each], namespace.used?.[each]];
+    const { per } = MAXIMA[each];
+    const used = namespace.used?.[each];
     const maximum = maximumOf(policy.max, each);
     return [
       limitName(each),
@@ -54,14 +63,9 @@ export function printNamespace(namespace: NamespaceInfo): void {
       `Time limit of batch tasks: ${describeTimeLimits(policy)}`,
       "It does not apply to services, Compose services, or containers and pods that always restart.",
     ]);
-  print("");
-  print(
-    table(
-      ["POLICY RULE", "SETTING"],
-      POLICY_FIELDS.map((field) => [
-        RULE_NAMES[field],
-        formatRuleValue(policy[field] ?? (field === "logOptOut" || undefined)),
-      ]),
-    ),
-  );
+  const ruleRows = POLICY_FIELDS.map((field) => [
+    RULE_NAMES[field],
+    formatRuleValue(policy[field] ?? (field === "logOptOut" || undefined)),
+  ]);
+  print(["", ...table(["POLICY RULE", "SETTING"], ruleRows)]);
 }

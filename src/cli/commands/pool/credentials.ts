@@ -4,7 +4,7 @@ import { parseInvitation } from "../../../host/tls/invitation.ts";
 import { callLeader, clusterTarget } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import type { FlagsOf, Setting } from "../../flags/settings.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { printNotice, printResult } from "../../output/terminal.ts";
 import { cloudInitSettings, userDataFor } from "../install/cloud-settings.ts";
 
 type InviteFlags = FlagsOf<typeof inviteSettings> & OperatorFlags;
@@ -42,9 +42,8 @@ export async function createToken(name: string, flags: OperatorFlags): Promise<v
 function printCredential<T extends { readonly id: string }>(
   created: T,
   text: string,
-  { json }: OperatorFlags,
+  flags: OperatorFlags,
 ): void {
-  if (json === true) printJson(created);
-  else print(text.trimEnd().split("\n"));
+  printResult(flags, created, text.trimEnd().split("\n"));
   printNotice(`It is valid until you run: tepui tokens revoke ${created.id}`);
 }

@@ -10,9 +10,8 @@ import { sendChange } from "../../client/volume-backups.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { parseRequirements } from "../../flags/resource-amounts.ts";
 import { type Setting, validated, wholeNumber, withSettings } from "../../flags/settings.ts";
-import { printResult } from "../../output/result.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { table, tableOf } from "../../output/table.ts";
+import { print, printJson, printResult } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fieldLines } from "../show.ts";
 import { createToken, invite, inviteSettings } from "./credentials.ts";
@@ -101,7 +100,7 @@ export function poolCommand(): Command {
     .argument(...NAME)
     .action(async (name: string, flags: OperatorFlags) => {
       await sendChange(flags, "DELETE /tepui/v1/pools/{name}", { params: { name: nameOf(name) } });
-      printResult({ json: { deleted: name.trim() }, lines: [`Deleted pool ${name.trim()}.`] }, flags);
+      printResult(flags, { deleted: name.trim() }, `Deleted pool ${name.trim()}.`);
     });
   add("delete-machine", "delete a machine that the pool keeps without an agent, with the data on it")
     .argument(...NAME)
@@ -156,7 +155,7 @@ async function deleteMachine(name: string, given: string, flags: OperatorFlags):
   const params = { name: nameOf(name), machine };
   await sendChange(flags, "DELETE /tepui/v1/pools/{name}/machines/{machine}", { params });
   const lines = [`Ordered the deletion of ${machine}, which tepui pool run carries out.`];
-  printResult({ json: { deleting: machine }, lines }, flags);
+  printResult(flags, { deleting: machine }, lines);
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -176,23 +175,26 @@ function traitsOf(pool: PoolInfo): string {
   return (["ephemeral", "reserved"] as const).filter((trait) => pool[trait]).join(", ");
 }
 
-function printPool(pool: PoolInfo, { json }: OperatorFlags): void {
-  if (json === true) printJson(pool);
-  else printFields(pool);
-}
-
-function printFields(pool: PoolInfo): void {
+function printPool(pool: PoolInfo, flags: OperatorFlags): void {
   const { name, machines, problems, machineHours, hasRunner, ephemeral: _, reserved: __, ...rest } = pool;
   const poolRun = hasRunner === null ? null : runnerText(name, hasRunner);
-  print(fieldLines({ name, type: traitsOf(pool), ...rest, machineHours: machineHours.toFixed(1), poolRun }));
-  if (problems.length > 0) print(["", ...problems]);
-  if (machines.length === 0) return;
-  const rows = machines.map((each) => [
-    each.name,
-    each.phase,
-    new Date(each.since).toISOString(),
-    each.agentId ?? "-",
-    each.reason ?? "-",
+  const fields = fieldLines({
+    name,
+    type: traitsOf(pool),
+    ...rest,
+    machineHours: machineHours.toFixed(1),
+    poolRun,
+  });
+  const machineLines = tableOf(machines, {
+    MACHINE: (each) => each.name,
+    PHASE: ({ phase }) => phase,
+    SINCE: ({ since }) => new Date(since).toISOString(),
+    AGENT: ({ agentId }) => agentId ?? "-",
+    "STAYS BECAUSE": ({ reason }) => reason ?? "-",
+  });
+  printResult(flags, pool, [
+    ...fields,
+    ...(problems.length === 0 ? [] : ["", ...problems]),
+    ...(machines.length === 0 ? [] : ["", ...machineLines]),
   ]);
-  print(["", ...table(["MACHINE", "PHASE", "SINCE", "AGENT", "STAYS BECAUSE"], rows)]);
 }

@@ -23,8 +23,7 @@ import { createServicesClient, type ServicesClient } from "../../client/services
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { dropVolumesSetting, type FileFlags, withFiles } from "../../flags/definition-files.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
-import { type CommandResult, printResult } from "../../output/result.ts";
-import { printNotice } from "../../output/terminal.ts";
+import { type CommandResult, printNotice, printResult } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { fetchWaiting, followDeployment, followSettings } from "./follow-deployment.ts";
 import { fetchOutcomes, type SentChange } from "./following/outcomes.ts";
@@ -69,7 +68,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   const deployed = flags.dryRun === true ? NOT_DEPLOYED : await deployServices(client, plan, flags);
   const result = await reportServices(client, plan, deployed, flags);
   await verifyServices(client, plan, deployed, flags);
-  printResult(result, flags);
+  printResult(flags, result.json, result.lines);
 }
 
 /** Changes nothing, and prints the warnings. @throws Error if a definition is invalid */

@@ -39,7 +39,7 @@ export function addLifecycleCommands(parent: Command): void {
   withSettings(parent.command("scale"), settings)
     .description("change the number of instances")
     .argument("<name>", NAME_HELP)
-    .argument("<instances>", "new instance count", parseInstances)
+    .argument("<instances>", "new instance count", wholeNumber(0, INSTANCES_MAX))
     .action(scale);
   withSettings(parent.command("restart"), [
     { flags: "--pull", description: "use the image that the tag points to now" },
@@ -78,10 +78,6 @@ export function addLifecycleCommands(parent: Command): void {
       .action(removeAll),
     [yesSetting, ...settings.filter(({ flags }) => !flags.startsWith("--rollback"))],
   );
-}
-
-function parseInstances(text: string): number {
-  return wholeNumber(0, INSTANCES_MAX)(text);
 }
 
 async function promote(name: string, flags: FollowFlags): Promise<void> {

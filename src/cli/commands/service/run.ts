@@ -19,7 +19,6 @@ import { toGpuConstraints } from "../../flags/gpu-flags.ts";
 import {
   type HealthFlags,
   healthSettings,
-  parseSeconds,
   toHealthCheck,
   validateHealthFlags,
 } from "../../flags/health-flags.ts";
@@ -40,22 +39,14 @@ import { networksOfRun } from "./network.ts";
 const INSTANCES_MAX = 1_000_000;
 
 /** The defaults differ from Docker's because every deployment waits for its instances to become healthy. */
-const SERVICE_HEALTH: readonly Setting[] = [
-  {
-    flags: "--health-interval <time>",
+const SERVICE_HEALTH: Readonly<Record<string, Partial<Setting>>> = {
+  "--health-interval <time>": {
     description: "time between health checks, such as 30s or 1m30s",
     default: 5,
     defaultText: "5s",
-    parse: parseSeconds,
   },
-  {
-    flags: "--health-start-period <time>",
-    description: "grace period after the start in which failures are ignored, until a check succeeds",
-    default: 30,
-    defaultText: "30s",
-    parse: parseSeconds,
-  },
-];
+  "--health-start-period <time>": { default: 30, defaultText: "30s" },
+};
 
 const SERVICE_PUBLISH =
   "publish a container port on the agent: 31080:80, 31080:80/udp, or 80 for any free host port; can be repeated";
@@ -97,9 +88,7 @@ const settings = [
     flags: "--health-path <path>",
     description: "HTTP health check: GET this path on the first port; status 200 to 399 means healthy",
   },
-  ...healthSettings.map(
-    (setting): Setting => SERVICE_HEALTH.find(({ flags }) => flags === setting.flags) ?? setting,
-  ),
+  ...healthSettings.map((setting): Setting => ({ ...setting, ...SERVICE_HEALTH[setting.flags] })),
   { flags: "--no-healthcheck", description: "ignore the image's HEALTHCHECK" },
   // App definitions cannot set a hostname.
   ...containerSettings.filter(({ flags }) => !flags.startsWith("--hostname")),
@@ -184,7 +173,6 @@ export function toAppDefinition(
   const app = {
     id: name,
     ...toWorkloadFields(args, flags),
-
     ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
     ...((flags.gpuType ?? flags.pool) && {
       constraints: [...toGpuConstraints(flags), ...toPoolConstraints(flags)],

@@ -17,7 +17,7 @@ import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { exitColumns } from "../../output/exit-columns.ts";
-import { table } from "../../output/table.ts";
+import { tableOf } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 
@@ -56,34 +56,19 @@ async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
 }
 
 export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
-  const hasGpus = tasks.some(({ gpus }) => gpus !== undefined);
-  const hasCauses = tasks.some(({ killCause }) => killCause !== undefined);
-  const exits = exitColumns(tasks);
-  const rows = tasks.map((task) => [
-    task.id,
-    displayName(task, task.framework.name),
-    task.framework.name,
-    task.agent.agentName ?? formatAgentAddress(task),
-    `${task.state.replace(/^TASK_/, "").toLowerCase()}${task.isRevocable ? " (revocable)" : ""}`,
-    task.since ?? "",
-    ...(hasGpus ? [String(task.gpus ?? "")] : []),
-    task.ports.join(", "),
-    ...exits.cells(task),
-    ...(hasCauses ? [task.killCause === undefined ? "" : killSummary(task.killCause)] : []),
-  ]);
-  return table(
-    [
-      "ID",
-      "NAME",
-      "FRAMEWORK",
-      "AGENT",
-      "STATE",
-      "SINCE",
-      ...(hasGpus ? ["GPUS"] : []),
-      "PORTS",
-      ...exits.headers,
-      ...(hasCauses ? ["CAUSE"] : []),
-    ],
-    rows,
-  );
+  return tableOf(tasks, {
+    ID: ({ id }) => id,
+    NAME: (task) => displayName(task, task.framework.name),
+    FRAMEWORK: ({ framework }) => framework.name,
+    AGENT: (task) => task.agent.agentName ?? formatAgentAddress(task),
+    STATE: ({ state, isRevocable }) =>
+      `${state.replace(/^TASK_/, "").toLowerCase()}${isRevocable ? " (revocable)" : ""}`,
+    SINCE: ({ since }) => since ?? "",
+    GPUS: tasks.some(({ gpus }) => gpus !== undefined) && (({ gpus }) => gpus ?? ""),
+    PORTS: ({ ports }) => ports.join(", "),
+    ...exitColumns(tasks),
+    CAUSE:
+      tasks.some(({ killCause }) => killCause) &&
+      (({ killCause }) => (killCause ? killSummary(killCause) : "")),
+  });
 }

@@ -15,7 +15,7 @@ import {
 } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { table } from "../../output/table.ts";
+import { table, tableOf } from "../../output/table.ts";
 import { captureOutput, type Line, print, printJson, redraw } from "../../output/terminal.ts";
 
 const REFRESH_MS = 2_000;
@@ -206,27 +206,24 @@ function cpuSeconds({ cpus_user_time_secs = 0, cpus_system_time_secs = 0 }: Reso
 
 export function usageTable(usage: readonly TaskUsage[]): readonly Line[] {
   const hasGpus = usage.some(({ gpus }) => gpus !== undefined);
-  const rows = usage.map((task) => [
-    task.id,
-    displayName(task, task.framework),
-    task.framework,
-    task.agentName ?? task.agent,
-    task.cpus === null ? "" : `${(task.cpus * 100).toFixed(1)}%`,
-    task.cpusWanted === null ? "" : String(task.cpusWanted),
-    [task.memoryBytes, task.memoryLimitBytes]
-      .flatMap((bytes) => (bytes === null ? [] : mebibytes(bytes)))
-      .join(" / "),
-    task.processes === null ? "" : String(task.processes),
-    ...(hasGpus ? gpuCells(task) : []),
-  ]);
-  const headers = ["ID", "NAME", "FRAMEWORK", "AGENT", "CPU", "CPUS", "MEMORY (MIB)", "PROCESSES"];
-  return table(hasGpus ? [...headers, "GPU", "GPUS", "GPU MEMORY (MIB)"] : headers, rows);
+  return tableOf(usage, {
+    ID: ({ id }) => id,
+    NAME: (task) => displayName(task, task.framework),
+    FRAMEWORK: ({ framework }) => framework,
+    AGENT: ({ agentName, agent }) => agentName ?? agent,
+    CPU: ({ cpus }) => (cpus === null ? "" : `${(cpus * 100).toFixed(1)}%`),
+    CPUS: ({ cpusWanted }) => cpusWanted ?? "",
+    "MEMORY (MIB)": ({ memoryBytes, memoryLimitBytes }) => formatMemory(memoryBytes, memoryLimitBytes),
+    PROCESSES: ({ processes }) => processes ?? "",
+    GPU: hasGpus && (({ gpus }) => (gpus ? `${Math.round(gpus.utilization * 100)}%` : "")),
+    GPUS: hasGpus && (({ gpus }) => gpus?.count ?? ""),
+    "GPU MEMORY (MIB)":
+      hasGpus && (({ gpus }) => (gpus ? formatMemory(gpus.memoryBytes, gpus.memoryTotalBytes) : "")),
+  });
 }
 
-function gpuCells({ gpus }: TaskUsage): readonly string[] {
-  if (gpus === undefined) return ["", "", ""];
-  const memory = [gpus.memoryBytes, gpus.memoryTotalBytes].map(mebibytes).join(" / ");
-  return [`${Math.round(gpus.utilization * 100)}%`, `${gpus.count}`, memory];
+function formatMemory(used: number | null, limit: number | null): string {
+  return [used, limit].flatMap((bytes) => (bytes === null ? [] : mebibytes(bytes))).join(" / ");
 }
 
 /** Sums the measured tasks of each service. Empty if there are none. */
@@ -240,14 +237,8 @@ export function servicesTable(usage: readonly TaskUsage[]): readonly Line[] {
     const sumOf = (field: "cpus" | "cpusWanted" | "memoryBytes" | "memoryWantedBytes") =>
       tasks.reduce((sum, task) => sum + (task[field] ?? 0), 0);
     const cpus = usedOfRequested(sumOf("cpus"), sumOf("cpusWanted"), (amount) => amount.toFixed(2));
-    return [
-      [
-        path,
-        `${tasks.length}`,
-        cpus,
-        usedOfRequested(sumOf("memoryBytes"), sumOf("memoryWantedBytes"), mebibytes),
-      ],
-    ];
+    const memory = usedOfRequested(sumOf("memoryBytes"), sumOf("memoryWantedBytes"), mebibytes);
+    return [[path, `${tasks.length}`, cpus, memory]];
   });
   return rows.length === 0
     ? []

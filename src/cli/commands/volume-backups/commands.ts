@@ -13,7 +13,6 @@ import {
   fetchListing,
   NAME_HELP,
   normalize,
-  OWNER_HELP,
   type VolumeFlags,
   volumeQuery,
 } from "../cluster/volume-names.ts";
@@ -46,10 +45,9 @@ interface RestoreFlags extends VolumeFlags {
 
 const POLICY_FLAGS = ["every", "keep", "consistency", "command", "maxPause", "now"];
 
-/** Returns the commands, which still need their settings. */
+/** Returns the commands, which still need `--owner` and their settings. */
 export function addBackupCommands(parent: Command): readonly Command[] {
-  const commands = [addBackup(parent), addBackups(parent), addRestore(parent)];
-  return commands.map((command) => command.option("--owner <principal>", OWNER_HELP));
+  return [addBackup(parent), addBackups(parent), addRestore(parent)];
 }
 
 function addBackup(parent: Command): Command {

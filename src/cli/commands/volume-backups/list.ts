@@ -6,8 +6,8 @@ import { RejectedError } from "../../client/http.ts";
 import { readRepository, sendChange } from "../../client/volume-backups.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
 import { confirmDeletion } from "../../output/confirm.ts";
-import { table } from "../../output/table.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { printList } from "../../output/table.ts";
+import { print, printJson, printNotice, printResult } from "../../output/terminal.ts";
 import { type VolumeFlags, type VolumeQuery, volumeQuery } from "../cluster/volume-names.ts";
 import { awaitStatus, formatSeconds, formatTime, printHealth, printPolicy } from "./status.ts";
 
@@ -40,14 +40,13 @@ async function list(name: string | undefined, flags: ListFlags): Promise<void> {
     printNotice(`These backups need damaged data, and are not listed: ${damaged.map(describe).join(", ")}`);
   if (listing.unreadableIds?.length)
     printNotice(`The list may be incomplete, because ${damagedSnapshotsText(listing.unreadableIds)}.`);
-  if (flags.json === true) return printJson(backups);
-  if (volume === undefined) return printBackups(backups);
+  if (flags.json === true || volume === undefined) return printBackups(backups, flags);
   const status = await awaitStatus(flags, volume, "backup", () => true).catch((error: unknown) => {
     // A removed volume may have backups. A name with neither is a typo, which must not look like lost backups.
     const isKnown = backups.length + damaged.length > 0 || flags.foreign === true;
     if (!(error instanceof RejectedError) || !isKnown) throw error;
   });
-  printBackups(backups);
+  printBackups(backups, flags);
   if (status === undefined) return;
   printPolicy(status);
   printHealth(status);
@@ -57,24 +56,16 @@ function describe({ id, name, at }: VolumeBackupInfo): string {
   return `${id} (${name}, ${formatTime(at)})`;
 }
 
-function printBackups(backups: VolumeBackupListing["backups"]): void {
-  const columns = ["ID", "TIME", "VOLUME", "OWNER", "SIZE", "PAUSE", "CONSISTENCY"];
-  print(backups.length === 0 ? "No backups." : table(columns, backups.map(toRow)));
-}
-
-function toRow({
-  id,
-  at,
-  name,
-  owner,
-  consistency,
-  isForeign,
-  bytes,
-  pausedMs,
-}: VolumeBackupInfo): readonly string[] {
-  const size = bytes === undefined ? "-" : formatSize(bytes);
-  const pause = pausedMs ? formatSeconds(pausedMs) : "-";
-  return [id, formatTime(at), name, isForeign ? `${owner} (foreign)` : owner, size, pause, consistency];
+function printBackups(backups: VolumeBackupListing["backups"], flags: ListFlags): void {
+  printList(flags, backups, "No backups.", {
+    ID: ({ id }) => id,
+    TIME: ({ at }) => formatTime(at),
+    VOLUME: ({ name }) => name,
+    OWNER: ({ owner, isForeign }) => (isForeign ? `${owner} (foreign)` : owner),
+    SIZE: ({ bytes }) => (bytes === undefined ? "-" : formatSize(bytes)),
+    PAUSE: ({ pausedMs }) => (pausedMs ? formatSeconds(pausedMs) : "-"),
+    CONSISTENCY: ({ consistency }) => consistency,
+  });
 }
 
 async function remove(query: VolumeQuery, ids: readonly string[], flags: ListFlags): Promise<void> {
@@ -88,7 +79,7 @@ async function remove(query: VolumeQuery, ids: readonly string[], flags: ListFla
 async function verify(query: VolumeQuery, flags: ListFlags): Promise<void> {
   if (flags.cancel) {
     const status = await sendChange(flags, "DELETE /tepui/v1/volume-verifications", { query });
-    return flags.json === true ? printJson(status) : print("Canceled the verification.");
+    return printResult(flags, status, "Canceled the verification.");
   }
   const body = { id: flags.verify === true ? undefined : flags.verify };
   const started = await sendChange(flags, "POST /tepui/v1/volume-verifications", { query, body });
@@ -105,6 +96,5 @@ async function verify(query: VolumeQuery, flags: ListFlags): Promise<void> {
   const { error } = verification.result;
   if (error !== null)
     throw new Error(`backup ${backupId} of ${status.name} failed its verification: ${error}`);
-  if (flags.json === true) printJson(status);
-  else print(`Verified backup ${backupId} of volume ${status.name}: it restores whole.`);
+  printResult(flags, status, `Verified backup ${backupId} of volume ${status.name}: it restores whole.`);
 }

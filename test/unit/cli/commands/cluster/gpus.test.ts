@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { changeGpu, type GpuFlags, listGpus } from "../../../../../src/cli/commands/cluster/gpus.ts";
-import { print, printNotice } from "../../../../../src/cli/output/terminal.ts";
+import { captureOutput, printNotice } from "../../../../../src/cli/output/terminal.ts";
 
 vi.mock("../../../../../src/cli/output/terminal.ts", { spy: true });
 
@@ -34,8 +34,8 @@ test.each([
     /DETECTED TYPE.*GPU-a +- +free/s,
   ],
 ])("a listing explains what the agent has not found (case %#)", async (gpus, text) => {
-  await listGpus(await startAgent(200, { GET: JSON.stringify({ gpus, notices: [] }) }), FLAGS);
-  expect(String(vi.mocked(print).mock.lastCall)).toMatch(text);
+  const agent = await startAgent(200, { GET: JSON.stringify({ gpus, notices: [] }) });
+  expect(await captureOutput(() => listGpus(agent, FLAGS))).toMatch(text);
 });
 
 test.each([
