@@ -8,7 +8,7 @@ const INSTANCES_PER_AGENT = 2;
 /** Timing decides how events are batched. */
 const NOISE = 1.15;
 
-type Counts = Record<"events" | "logBytes" | "offers" | "searches" | "taskReads", number>;
+type Counts = Record<"events" | "logBytes" | "offers" | "grants" | "searches" | "taskReads", number>;
 type Phases = Record<"deployment" | "rest" | "start" | "update" | "sameUpdate" | "blocked", Counts>;
 
 function each({ events, logBytes, offers, searches, taskReads }: Work, count = 1): Counts {
@@ -16,6 +16,7 @@ function each({ events, logBytes, offers, searches, taskReads }: Work, count = 1
     events: events.length / count,
     logBytes: logBytes / count,
     offers: offers / count,
+    grants: events.filter(({ kind }) => kind === "PreemptionStarted").length / count,
     searches: searches / count,
     taskReads: taskReads / count,
   };
@@ -63,7 +64,7 @@ beforeAll(async () => {
 }, 240_000);
 
 it("does nothing at rest", () => {
-  const nothing = { events: 0, logBytes: 0, offers: 0, searches: 0, taskReads: 0 };
+  const nothing = { events: 0, logBytes: 0, offers: 0, grants: 0, searches: 0, taskReads: 0 };
   expect([small.rest, large.rest]).toEqual([nothing, nothing]);
 });
 
@@ -97,7 +98,8 @@ it.each(["deployment", "update"] as const)(
 
 it("offers about one agent for each instance of an update", () => {
   // The small cluster has fewer agents than the service has instances, so its count is no base for a ratio.
-  expect(Math.max(small.sameUpdate.offers, large.sameUpdate.offers)).toBeLessThan(1.5);
+  for (const { sameUpdate } of [small, large])
+    expect(sameUpdate.offers + sameUpdate.grants).toBeLessThanOrEqual(1.2);
 });
 
 it.each([

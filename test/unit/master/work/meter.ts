@@ -7,7 +7,7 @@ import type { Task } from "../../../../src/state/model.ts";
 import { Search } from "../../../../src/state/scheduling/victims/search.ts";
 import { attempt } from "../../../../src/testkit/attempt.ts";
 import { committedEvents } from "../../../../src/testkit/master-log.ts";
-import type { AgentSpec, Cluster } from "../../../../src/testkit/types.ts";
+import type { AgentSpec, Cluster, SimulationOptions } from "../../../../src/testkit/types.ts";
 import type { ClusterWorld } from "../../../../src/testkit/world.ts";
 
 export interface Work {
@@ -73,11 +73,12 @@ export class Meter {
 export async function inCluster<Value>(
   agents: readonly AgentSpec[],
   scenario: (cluster: Cluster, meter: Meter) => Promise<Value>,
+  options: Pick<SimulationOptions, "namespaces" | "tasks"> = {},
 ): Promise<Value> {
   const values: Value[] = [];
   const { failure } = await attempt({
     seed: "1",
-    options: { masters: 1, agents, namespaces: { a: {}, b: {} } },
+    options: { masters: 1, agents, namespaces: { a: {}, b: {} }, ...options },
     shouldInject: () => true,
     test: async (cluster, world) => values.push(await scenario(cluster, new Meter(world))),
   });
