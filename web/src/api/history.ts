@@ -24,6 +24,8 @@ const RETRY_MS = 1_000;
 const TIMEOUT_MS = 60_000;
 /** Skips the points in time that the slider only passes while it is dragged. */
 const DEBOUNCE_MS = 30;
+const EXPLANATION_MS_PER_WORKLOAD = 200;
+const EXPLANATION_INTERVAL_MS_MAX = 10_000;
 
 /** Queries a view at the point in time in the URL, or live if the URL has none. */
 export function useView<View>(path: string, params: Params = {}): ViewResult<View> {
@@ -104,7 +106,10 @@ async function loadView<View>({
   const minIndex = mode === "live" ? latestIndex() : 0;
   try {
     return {
-      data: await limiterFor(queryKey).track(() => fetchView<View>(path, params, deadline, minIndex)),
+      data: await limiterFor(queryKey).track(
+        () => fetchView<View>(path, params, deadline, minIndex),
+        (view) => (path === "waiting" ? explanationIntervalMs(view as { readonly total: number }) : 0),
+      ),
       error: null,
     };
   } catch (error) {
@@ -113,6 +118,11 @@ async function loadView<View>({
     const isMissing = error.status === 404;
     return { data: isMissing ? null : previous, error: error.message, isMissing };
   }
+}
+
+/** Each explanation reads all agents, and those of a long queue hardly change with one launch. */
+function explanationIntervalMs({ total }: { readonly total: number }): number {
+  return Math.min(EXPLANATION_INTERVAL_MS_MAX, EXPLANATION_MS_PER_WORKLOAD * total);
 }
 
 /** Keyed by the key object of the cached query, so that a limiter is collected with its query. */

@@ -15,15 +15,24 @@ export class RefetchLimiter {
   #leader: string | null = null;
   #isScheduled = false;
 
-  /** Runs a request and records when it started and how long it took. */
-  async track<Result>(request: () => Promise<Result>): Promise<Result> {
+  /**
+   * Runs a request and records when it started and how long it took.
+   * @param intervalMsOf the least time until the next request starts
+   */
+  async track<Result>(
+    request: () => Promise<Result>,
+    intervalMsOf: (result: Result) => number = () => 0,
+  ): Promise<Result> {
     const start = performance.now();
     this.#leader = currentLeader();
     this.#startTimes = [...this.#startTimes, start].slice(-BURST_MAX);
+    let intervalMs = 0;
     try {
-      return await request();
+      const result = await request();
+      intervalMs = intervalMsOf(result);
+      return result;
     } finally {
-      this.#idleUntil = start + (performance.now() - start) / DUTY_CYCLE_MAX;
+      this.#idleUntil = start + Math.max(intervalMs, (performance.now() - start) / DUTY_CYCLE_MAX);
     }
   }
 
