@@ -15,6 +15,7 @@ import {
 import { assert } from "../../kernel/assert.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { shareExplanations } from "../../state/scheduling/explained-once.ts";
 import { entriesBefore, stateBefore } from "../log-tools/log-dir.ts";
 import { createLogger } from "../logging/pino-logger.ts";
 import type { EventStreamHandler } from "./event-handler.ts";
@@ -238,6 +239,7 @@ function committedFrom(from: number): Promise<Page> {
 
 const { commit } = await committedFrom(Number.MAX_SAFE_INTEGER);
 const follower = new LogFollower(await readState(commit), commit);
+shareExplanations(follower.state);
 const changeTracker = new ChangeTracker(follower);
 // Loading takes seconds in a large cluster. The backlog from that time must not count against a request's timeout.
 await catchUp();

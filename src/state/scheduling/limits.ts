@@ -187,6 +187,8 @@ export const FORECAST_WORK_MAX = 400_000;
 export const FORECAST_STEPS_MIN = 20;
 /** The work of finding the reasons for one listing of the queue, in the same units. */
 export const REASONS_WORK_MAX = 200_000;
+/** The answers of one kind that a replica retains for its present state. */
+export const SHARED_EXPLANATIONS_MAX = 1_000;
 /** The work of one reason, apart from its agents and tasks. */
 export const REASON_WORK = 100;
 

@@ -63,9 +63,12 @@ export const BUILT_IN_FRAMEWORKS = {
 export function pendingView(state: ClusterState, inflate: Inflate, limit = ROWS_MAX) {
   const all = [...pendingWorkloads(state, inflate)];
   const diagnose = diagnoserOf(state, inflate);
+  const fits = new Map<string, ResourceFit>();
+  const fitOf = (needs: ResourceRequest) =>
+    fits.getOrInsertComputed(formatResourceRequest(needs), () => checkFit(state, needs));
   const rows: readonly PendingRow[] = all
     .slice(0, Math.min(limit, ROWS_MAX))
-    .map((item) => ({ ...item, room: checkFit(state, item.needs), ...causesOf(state, item, diagnose) }));
+    .map((item) => ({ ...item, room: fitOf(item.needs), ...causesOf(state, item, diagnose) }));
   return { total: all.length, rows };
 }
 

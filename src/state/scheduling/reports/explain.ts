@@ -5,11 +5,17 @@ import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import type { ClusterState } from "../../model.ts";
 import { assignPreemptions, backoffOf, unitOf } from "../demand/demands.ts";
 import { launchBackoffOf } from "../demand/failed-launches.ts";
+import { ExplainedOnce } from "../explained-once.ts";
 import type { Demand, DemandVerdict, Protection } from "../model.ts";
+import type { Waiting } from "../shares/waiting.ts";
+import type { Withheld } from "../shares/withheld.ts";
 import { toVictims } from "../victims/candidates.ts";
+import { searchKeyOf } from "../victims/misses.ts";
 import { findRoom } from "../victims/room.ts";
 import type { Search } from "../victims/search.ts";
 import { QueueView } from "./queue-view.ts";
+
+const VERDICTS = new ExplainedOnce<string | Waiting, DemandVerdict>();
 
 /**
  * Reads all agents and possibly all tasks.
@@ -31,15 +37,22 @@ export function explainDemand(
   const failed = launchBackoffOf(state.preemption, frameworkId, demand, now);
   if (failed !== undefined)
     return { kind: "backs-off", until: failed.until, failures: failed.failures, cause: "launch-failed" };
-  const view = new QueueView(state, now);
+  const view = QueueView.of(state, now);
   const waiting = view.waitingOf(frameworkId, demand);
-  const search = view.searchFor(waiting);
+  const { withheld } = view.holds.accessOf(waiting);
+  const shape = view.holds.of(waiting) === undefined ? searchKeyOf(state, waiting) : undefined;
+  const key = shape === undefined ? waiting : `${now} ${withheld.holds.map(({ id }) => id)} ${shape}`;
+  return VERDICTS.get(state, key, () => searchVerdict(state, view.searchFor(waiting), withheld));
+}
+
+function searchVerdict(state: ClusterState, search: Search, withheld: Withheld): DemandVerdict {
   const { free, freed } = findRoom(search, {
-    count: unitOf(demand),
-    withheld: view.holds.accessOf(waiting).withheld,
+    count: unitOf(search.claimant.demand),
+    withheld,
     offers: new Map(),
     victims: { from: 0, workMax: Number.POSITIVE_INFINITY },
   });
+  search.undo([...free, ...freed]);
   const [first] = [...freed, ...free];
   if (first === undefined) return explainFailure(state, search);
   if (freed.length === 0) return { kind: "fits", agentId: first.agentId };

@@ -71,7 +71,10 @@ export class Explainer {
   }
 
   get view(): QueueView {
-    this.#view ??= new QueueView(this.#whole, this.#now);
+    if (this.#view !== undefined) return this.#view;
+    this.#view = QueueView.of(this.#whole, this.#now);
+    // The work of other readers does not count.
+    this.#work -= this.#view.work;
     return this.#view;
   }
 

@@ -5,6 +5,7 @@ import { type AgentId, asWallMillis, type FrameworkId, type Millis } from "../..
 import type { ClusterState } from "../../model.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { assignPreemptions, backoffOf, unitOf } from "../demand/demands.ts";
+import { ExplainedOnce } from "../explained-once.ts";
 import { Holds } from "../holds/holds.ts";
 import type { Demand } from "../model.ts";
 import type { QueueHold } from "../queue-model.ts";
@@ -31,6 +32,8 @@ export type QueueStatus =
   /** It waits for tasks to end. */
   | { readonly kind: "full" };
 
+const VIEWS = new ExplainedOnce<Millis, QueueView>();
+
 /** A view of the queue at one time. It changes nothing in the state. */
 export class QueueView {
   readonly shares: Shares;
@@ -40,7 +43,13 @@ export class QueueView {
   readonly #cache = new ConstraintCache();
   readonly #assigned: ReturnType<typeof assignPreemptions>;
   readonly #waiting: ReadonlyMap<Demand, Waiting>;
+  readonly #reasons = new WeakMap<Waiting, QueueStatus>();
   #work = 0;
+
+  /** Other readers may share the view, so each must take back the placements of its searches. */
+  static of(state: ClusterState, now: Millis): QueueView {
+    return VIEWS.get(state, now === state.time ? now : undefined, () => new QueueView(state, now));
+  }
 
   constructor(state: ClusterState, now: Millis) {
     const waiting = [...waitingDemands(state, now)];
@@ -114,7 +123,9 @@ export class QueueView {
   }
 
   reasonOf(waiting: Waiting): QueueStatus {
-    return this.shares.ledger.restarts.lend(waiting, () => this.#statusOf(waiting));
+    return this.#reasons.getOrInsertComputed(waiting, () =>
+      this.shares.ledger.restarts.lend(waiting, () => this.#statusOf(waiting)),
+    );
   }
 
   #statusOf(waiting: Waiting): QueueStatus {

@@ -1,7 +1,7 @@
 // Spares a pass the searches whose result it already knows. A long queue has many runs of a few shapes, and in a full cluster
 // none of them finds room.
 import { NO_RESOURCES } from "../../../allocator/index.ts";
-import type { Framework } from "../../model.ts";
+import type { ClusterState, Framework } from "../../model.ts";
 import { backoffOf, isRun, unitOf } from "../demand/demands.ts";
 import type { Demand } from "../model.ts";
 import { Claimant } from "../shares/claimant.ts";
@@ -24,13 +24,13 @@ export class Misses {
 
   /** Records that a search of all agents has found nothing. The demand must have no hold. */
   add(waiting: Waiting, withheld: Withheld, work: number): void {
-    const key = this.#keyOf(waiting);
+    const key = searchKeyOf(this.#shares.ledger.state, waiting);
     if (key !== undefined) this.#known.getOrInsertComputed(withheld, () => new Map()).set(key, work);
   }
 
   /** Returns the work of the search that stands for this demand's, or undefined if it needs its own. */
   workFor(waiting: Waiting, withheld: Withheld, isHolder: boolean): number | undefined {
-    const key = this.#keyOf(waiting);
+    const key = searchKeyOf(this.#shares.ledger.state, waiting);
     if (key === undefined) return undefined;
     const known = isHolder ? undefined : this.#known.get(withheld)?.get(key);
     if (known !== undefined || !this.#shares.ledger.lacksRoom(waiting.demand)) return known;
@@ -73,14 +73,16 @@ export class Misses {
           claimant.protectionOf(role, NO_RESOURCES, [], false) === null,
       );
   }
+}
 
-  /** Undefined if the search depends on the demand's history. */
-  #keyOf({ framework, demand, heldOn, avoided, credit, mayPreempt }: Waiting): string | undefined {
-    const statement = this.#shares.ledger.state.preemption.statements.get(framework.id);
-    if (heldOn.length + avoided.length + credit.length > 0 || demand.replicas !== undefined) return undefined;
-    if (backoffOf(statement, demand) !== undefined) return undefined;
-    return `${framework.id} ${mayPreempt} ${shapeOf(demand)}`;
-  }
+/** Equal for demands whose searches are the same, apart from the holds. Undefined if the search depends on the demand's history. */
+export function searchKeyOf(
+  { preemption }: ClusterState,
+  { framework, demand, heldOn, avoided, credit, mayPreempt }: Waiting,
+): string | undefined {
+  if (heldOn.length + avoided.length + credit.length > 0 || demand.replicas !== undefined) return undefined;
+  if (backoffOf(preemption.statements.get(framework.id), demand) !== undefined) return undefined;
+  return `${framework.id} ${mayPreempt} ${shapeOf(demand)}`;
 }
 
 /** Includes every field that is not named here, so a new need is safe. */
