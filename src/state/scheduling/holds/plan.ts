@@ -100,6 +100,7 @@ export class Planner {
   /** When the work without a time limit has started, or is to start. */
   readonly #presumedStarts = new Set<number>();
   #agesAt = Number.POSITIVE_INFINITY;
+  #isFullForNow: boolean | undefined;
   readonly #held: ReadonlySet<AgentId>;
   /** Set for a gang in a cluster with pools. */
   readonly #claim: Claim | undefined;
@@ -253,9 +254,7 @@ export class Planner {
     let seen = 0;
     for (const agentId of agentsFrom(agents, cursor.next)) {
       if (this.work >= workEnd) break;
-      const others = this.#onlyEarlierOn(latest);
-      if (others !== undefined) {
-        others.forEach(visit);
+      if (this.#isEarliest(latest)) {
         seen = agents.size;
         break;
       }
@@ -267,13 +266,13 @@ export class Planner {
     return slots;
   }
 
-  /** Returns the only agents that can have an earlier slot for a single task, or undefined if any can. See `#endsNothingBy`. */
-  #onlyEarlierOn(latest: number | undefined): ReadonlySet<AgentId> | undefined {
+  /** `#endsNothingBy` for all agents at once, in a cluster that is full and has no time limits. */
+  #isEarliest(time: number | undefined): boolean {
     const { shares, occupancy, demand } = this.#request;
-    if (this.#count > 1 || latest === undefined || latest >= this.#now + this.#timeoutMs) return undefined;
-    if (shares.ledger.mayHaveTimedTasks()) return undefined;
-    const withRoom = shares.ledger.agentsWithRoom(demand, this).map(([agentId]) => agentId);
-    return new Set([...withRoom, ...occupancy.agentsWithGrants()]);
+    if (time === undefined || time >= this.#now + this.#timeoutMs) return false;
+    this.#isFullForNow ??=
+      shares.ledger.lacksRoom(demand) && !shares.ledger.mayHaveTimedTasks() && !occupancy.hasTimedGrants();
+    return this.#isFullForNow;
   }
 
   /** A single task takes the first slot. In a tie, `#choose` prefers none to a held slot, or to one with a single blocker. */

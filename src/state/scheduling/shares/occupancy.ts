@@ -65,8 +65,11 @@ export class Occupancy {
     return this.#list(agentId, true);
   }
 
-  agentsWithGrants(): Iterable<AgentId> {
-    return this.#granted.keys();
+  /** Whether a task is about to start with a time limit, or as backfill. */
+  hasTimedGrants(): boolean {
+    return this.#granted
+      .values()
+      .some((own) => own.some(({ grant }) => (grant?.endsBy ?? grant?.backfillOf) != null));
   }
 
   hasGrantOn(agentId: AgentId): boolean {

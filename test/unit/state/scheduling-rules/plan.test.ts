@@ -95,6 +95,7 @@ function requestOf(agents: Agents, changes: Partial<typeof USUAL> = {}) {
       state,
       room: (id: string) => cpus(freeOn(id)),
       unused,
+      lacksRoom: () => false,
       mayHaveTimedTasks: (id: string) => agents[id]?.some((each) => each.endsBy !== null || each.yieldsTo(7)),
     },
     contestedGuarantees: () => guaranteed,
