@@ -53,12 +53,13 @@ import { Holds, staleHolds } from "./holds/holds.ts";
 import { FIRST_REQUEST_WAIT_MS, FRONT_MISSES_MAX, PASS_WORK_MAX } from "./limits.ts";
 import { type RestartEvent, restartEvents } from "./restarts/model.ts";
 import { reviewRestartHolds } from "./restarts/review.ts";
-import { rests } from "./resting.ts";
+import { allRest, rests } from "./resting.ts";
 import { laterSearchAt, SearchSchedule } from "./schedule.ts";
 import { Claimant } from "./shares/claimant.ts";
 import { queueShares } from "./shares/claims.ts";
 import { isContested, type OrderContext, shortestFirst } from "./shares/queue-order.ts";
 import { RecentUsage } from "./shares/recent-usage.ts";
+import type { Shares } from "./shares/shares.ts";
 import { type Waiting, waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
 import { type Due, launchesFromOffers, type Pass, retryGang, serve, Turn } from "./turn.ts";
 import { Misses } from "./victims/misses.ts";
@@ -80,12 +81,15 @@ function runPass(state: ClusterState, context: PassContext, schedule: SearchSche
   const wasBehind = schedule.startPass(context.now, state.offers.size > 0);
 
   // 1. List the waiting work, and select what is due for a turn. Release the restart holds that are over.
-  const { demands, due, hasStaleHolds } = listWaiting(state, context, schedule);
+  const { demands, guarantees, due, hasStaleHolds } = listWaiting(state, context, schedule);
   const reviewed = reviewRestartHolds(state, context.now);
   if (due.length === 0 && !hasStaleHolds) return reviewed;
 
   // 2. Compute the usage as it will be after the grants in progress, and release the holds that are no longer needed.
-  const pass = openPass(state, context, schedule, demands);
+  const { review, round } = schedule;
+  const shares = queueShares(state, context.now, schedule.constraints, review?.agents);
+  if (!hasStaleHolds && allRest({ shares, review, round }, [...demands, ...guarantees])) return reviewed;
+  const pass = openPass(shares, context, schedule, demands);
 
   // 3. Grant the replacements of long-running tasks what is held for them.
   const queued = serveRestarts(pass, due);
@@ -131,23 +135,23 @@ function listWaiting(state: ClusterState, { now, searches }: PassContext, schedu
   // When a hold ends, the next demand must get its hold before the allocator offers the resources.
   const hasStaleHolds = staleHolds(state, demands, now).length > 0;
   const due = [...(hasStaleHolds ? demands : demands.filter(isDue)), ...guarantees.filter(isDue)];
-  return { demands, due, hasStaleHolds };
+  return { demands, guarantees, due, hasStaleHolds };
 }
 
 function openPass(
-  state: ClusterState,
+  shares: Shares,
   context: PassContext,
   schedule: SearchSchedule,
   demands: readonly Due[],
 ): Pass {
   const { now, searches } = context;
   const isPaced = searches !== undefined;
+  const { state } = shares.ledger;
   const { review, graceMs } = schedule;
   if (review !== undefined) {
     review.holds = Math.max(review.holds, state.preemption.holds.size);
     if (isContested(state)) review.usage ??= new RecentUsage(state, now);
   }
-  const shares = queueShares(state, now, schedule.constraints, review?.agents);
   const known = new Map<FrameworkId | null, ReadonlyMap<AgentId, Resources>>();
   return {
     now,
