@@ -1,6 +1,7 @@
 // The phases of one cluster, in order.
 import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_MAXIMA } from "../../src/access/workload-policy.ts";
+import { UNWATCHED_DELAY_MS, WATCHING_AGENTS_MIN } from "../../src/contract/network-table/limits.ts";
 import { assert, assertDefined } from "../../src/kernel/assert.ts";
 import { now, progress } from "../fleet/progress.ts";
 import type { AgentFunctions } from "./agents-process.ts";
@@ -213,6 +214,7 @@ export class Scenario {
     await this.#setQueueMoving(false);
     await this.#untilDeployed();
     await this.#untilFleet(({ batch }) => batch >= this.#agents);
+    if (this.#agents >= WATCHING_AGENTS_MIN) await sleep(UNWATCHED_DELAY_MS);
     await this.#untilQuiet();
     await this.#phases.until(() => this.#cluster.fleet.call("haveOneTable"));
   }
