@@ -99,7 +99,7 @@ async function measure({ leader }: BenchCluster): Promise<ReadonlyMap<string, re
   }
 }
 
-const figures = await withCluster({}, measure);
+const figures = await withCluster({ hasSecrets: true }, measure);
 report({
   id: "commands",
   columns: [

@@ -1,10 +1,11 @@
 // Starts three master processes for a benchmark, measures their CPU time, and removes them and their data afterward.
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { newStoreKey } from "../../src/host/auth/store-key.ts";
 import { type LocalProcess, startLocalCluster } from "../../src/host/daemons/local-cluster.ts";
 import { launcherCommand } from "../../src/host/launcher.ts";
 import { CHECKOUT, commandOf } from "../../test/support/old-version.ts";
@@ -41,16 +42,20 @@ export interface BenchCluster {
  * @param profiled each master writes a CPU profile on exit
  * @param nodeFlags Node flags for each master
  * @param sources a directory from `unpackVersion`
+ * @param hasSecrets the masters get a store key
  */
 export async function startBenchCluster(
   profiled: boolean,
   nodeFlags: readonly string[] = [],
   sources?: string,
+  hasSecrets = false,
 ): Promise<BenchCluster> {
   const port = await freePort();
   const dataDirectory = await mkdtemp(join(tmpdir(), "tepui-bench-pipeline-"));
   const profiles = join(dataDirectory, "profiles");
   await mkdir(profiles);
+  const storeKey = join(dataDirectory, "store.key");
+  if (hasSecrets) await writeFile(storeKey, newStoreKey(), { mode: 0o600 });
   const profiling = profiled ? ["--cpu-prof", `--cpu-prof-dir=${profiles}`] : [];
   const cluster = await startLocalCluster({
     command: benchCommand([...profiling, ...nodeFlags], sources),
@@ -58,7 +63,7 @@ export async function startBenchCluster(
     agents: 0,
     port,
     dataDirectory,
-    masterFlags: [],
+    masterFlags: hasSecrets ? ["--store-key", storeKey] : [],
     agentFlags: [],
     cpus: 0,
     mem: 0,

@@ -37,11 +37,12 @@ interface ClusterOptions {
   readonly nodeFlags?: readonly string[];
   /** A directory from `unpackVersion`. */
   readonly sources?: string;
+  readonly hasSecrets?: boolean;
 }
 
 /** For a benchmark with several clusters. Rejects after a signal or an uncaught error, once the cluster is removed. */
 export async function withCluster<Result>(
-  { profiled = false, nodeFlags, sources }: ClusterOptions,
+  { profiled = false, nodeFlags, sources, hasSecrets }: ClusterOptions,
   measure: (cluster: BenchCluster) => Promise<Result>,
 ): Promise<Result> {
   let abort: (reason: unknown) => void = () => undefined;
@@ -49,7 +50,7 @@ export async function withCluster<Result>(
     abort = reject;
   });
   for (const event of ABORTING_EVENTS) process.on(event, abort);
-  const starting = startBenchCluster(profiled, nodeFlags, sources);
+  const starting = startBenchCluster(profiled, nodeFlags, sources, hasSecrets);
   try {
     return await Promise.race([starting.then(measure), aborted]);
   } finally {
