@@ -28,7 +28,10 @@ const MEMBERSHIP = fields("NetworkMembership", {
   address: z.string(must("be an address such as 172.20.0.5/24")).trim().refine(isStaticAddress).optional(),
 });
 
-const PORT = z.coerce.number<number>(must("be a port")).int().min(1).max(65_535);
+const A_PORT = must("be a port");
+const PORT = z
+  .union([z.number(), z.string().transform(Number)], A_PORT)
+  .pipe(z.int(A_PORT).min(1).max(65_535));
 const BACKEND = z.object({
   address: z
     .string(must("be an IPv4 address"))

@@ -23,6 +23,11 @@ test.each(VALIDATED)("%s refuses a body that is no JSON object", (_name, route) 
 const TASK = { frameworkId: "f", taskId: "t" };
 
 test.each<[RouteName, object, string]>([
+  [
+    "POST /tepui/v1/virtual-addresses",
+    { name: "db", ports: [{ port: true }] },
+    '"ports.0.port" must be a port',
+  ],
   ["POST /tepui/v1/networks", {}, '"name" must be a string'],
   [
     "POST /tepui/v1/members",
