@@ -63,7 +63,7 @@ import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { workloadTasks } from "../../../src/history/views/workload-tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
-import type { DrainRequestBody } from "../../../src/kernel/agents/drain-run.ts";
+import type { DrainConsent, DrainRequestBody } from "../../../src/kernel/agents/drain-run.ts";
 import type { PoolListing, PoolRequest } from "../../../src/kernel/agents/pools.ts";
 import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
 import type { WaitReason } from "../../../src/placement/reason.ts";
@@ -86,6 +86,7 @@ export interface Bodies {
   NamespaceChanges: NamespaceChanges;
   PoolRequest: PoolRequest;
   DrainRequest: DrainRequestBody;
+  WindowDrainRequest: { leadMs: number } & DrainConsent;
   LogForwardingRequest: LogCollector;
   NetworkMembership: NetworkMembership;
   BackupPolicyChanges: Partial<Omit<BackupPolicy, "isExempt">>;

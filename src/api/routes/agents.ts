@@ -131,7 +131,7 @@ export const AGENT_ROUTES = {
       hosts: list(ID).min(1).max(MACHINES_MAX),
       startMs: MILLISECONDS,
       durationMs: MILLISECONDS.optional(),
-      drain: z.object({ leadMs: MILLISECONDS, ...CONSENT }).optional(),
+      drain: fields("WindowDrainRequest", { leadMs: MILLISECONDS, ...CONSENT }).optional(),
     }),
   },
   /** Remove hosts from the maintenance schedule. */

@@ -99,7 +99,7 @@ export const BACKUP_ROUTES = {
   "POST /tepui/v1/volume-backups": {
     ...STATUS,
     body: fields("VolumeBackupRequest", {
-      policy: POLICY_CHANGES.default({}),
+      policy: POLICY_CHANGES.meta({ title: "BackupPolicyChanges" }).default({}),
       now: FLAG,
       cancel: FLAG,
       acceptSize: FLAG,
