@@ -3,6 +3,7 @@
 import type { VolumeBackupStatus } from "../../contract/backups/views.ts";
 import { describeSkips } from "../../kernel/declarations/skips.ts";
 import { isUnused } from "../../state/backups/model.ts";
+import { agentRefOf } from "../../state/lookups.ts";
 import { dataPathOf, findNamedVolume, replacesAbsentCopy } from "../../state/named-volumes/model.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { hasFences } from "../../state/network/fences.ts";
@@ -42,13 +43,17 @@ export function statusReply(
         : {
             phase: restore.phase,
             backupId: restore.backupId,
-            hostname: restore.place.hostname,
+            ...agentRefOf(state, restore.place.agentId, restore.place.hostname),
             error: restore.error ?? null,
             keptAs: restore.keptAs ?? null,
             differences: restore.differences ?? null,
             ...(volume.rbd === undefined &&
               replacesAbsentCopy(state, volume) && {
-                absentCopy: { hostname, path: dataPathOf(volume), isFenced: hasFences(state) },
+                absentCopy: {
+                  ...agentRefOf(state, volume.agentId, hostname),
+                  path: dataPathOf(volume),
+                  isFenced: hasFences(state),
+                },
               }),
           },
   });

@@ -3,6 +3,7 @@
 import type { FrameworkInfo } from "../../contract/types.ts";
 import type { Trust } from "../../http/client.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { agentName } from "../../kernel/agents/name.ts";
 import { SERVICES_FRAMEWORK, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -49,7 +50,7 @@ export function resolveUpstream(
         return err(text(404, `Agent '${id}' has left the cluster, so its files are no longer available`));
       const { ip, hostname, port } = agent.spec;
       const address = formatAddress({ host: ip ?? hostname, port });
-      return ok({ name: `the agent on ${hostname}`, address, trust });
+      return ok({ name: `the agent on ${agentName(agent.spec)}`, address, trust });
     }
     case "services": {
       const url = servicesUrl(context.master.state(), isAuthenticated);

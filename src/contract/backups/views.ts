@@ -1,5 +1,6 @@
 // The responses of the backup endpoints. Times are milliseconds since the epoch.
 
+import type { AgentRef } from "../../kernel/agents/name.ts";
 import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
 
@@ -119,21 +120,21 @@ export interface VolumeBackupStatus {
   readonly skips?: readonly DescribedSkip[];
   /** Only in the response that starts a restore: the time of the backup's data, and its age on the leader's clock. */
   readonly chosenBackup?: { readonly at: number; readonly ageMs: number };
-  readonly restore: {
-    readonly phase: "running" | "failed" | "done";
-    readonly backupId: string;
-    readonly hostname: string;
-    readonly error: string | null;
-    /** The volume that has the former data. */
-    readonly keptAs: string | null;
-    /** How the restored files differ from those that were backed up. */
-    readonly differences?: string | null;
-    /** While the restore runs: the former data, if its agent is absent. `path` is relative to the work directory. */
-    readonly absentCopy?: {
-      readonly hostname: string;
-      readonly path: string;
-      /** Agents reset their connections to its tasks once the restore has succeeded. */
-      readonly isFenced: boolean;
-    };
-  } | null;
+  readonly restore:
+    | (AgentRef & {
+        readonly phase: "running" | "failed" | "done";
+        readonly backupId: string;
+        readonly error: string | null;
+        /** The volume that has the former data. */
+        readonly keptAs: string | null;
+        /** How the restored files differ from those that were backed up. */
+        readonly differences?: string | null;
+        /** While the restore runs: the former data, if its agent is absent. `path` is relative to the work directory. */
+        readonly absentCopy?: AgentRef & {
+          readonly path: string;
+          /** Agents reset their connections to its tasks once the restore has succeeded. */
+          readonly isFenced: boolean;
+        };
+      })
+    | null;
 }

@@ -11,6 +11,7 @@ import { formatCount } from "../../kernel/text/format-count.ts";
 import { fromStoredJob } from "../../migrations/frameworks/jobs/definitions/stored.ts";
 import { timeText } from "../../placement/refusal-text.ts";
 import type { Event } from "../../state/events.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { ReadFilter } from "../../state/read-filter.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
@@ -116,10 +117,11 @@ function agentStates({ agents }: ClusterState) {
   });
 }
 
-function volumeStates({ namedVolumes }: ClusterState) {
-  return [...namedVolumes.values()].map(({ name, sizeMb, hostname, createdAt, restore }) => {
+function volumeStates(state: ClusterState) {
+  return [...state.namedVolumes.values()].map((volume) => {
+    const { name, sizeMb, createdAt, restore } = volume;
     const restored = restore?.phase === "done" ? `, restored from backup ${restore.backupId}` : "";
-    const value = `${sizeMb} MB on ${hostname} since ${timeText(createdAt)}${restored}`;
+    const value = `${sizeMb} MB on ${nameOfAgent(state, volume)} since ${timeText(createdAt)}${restored}`;
     return { subject: { type: "volume", id: name, name: `Volume ${name}` } as const, value };
   });
 }

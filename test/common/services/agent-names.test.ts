@@ -100,6 +100,9 @@ test("absent agents with volumes, each with the advice for its own instance", as
   const container = { type: "MESOS", volumes };
   await admin.run("service apply -", sleeper("db", 0.1, { instances: 3, container, constraints }));
   const { tasks } = JSON.parse(await admin.get("/v2/apps/shop/db/tasks"));
+  expect((await admin.run("service volumes shop")).match(/red|green|blue/g)?.sort()).toEqual(
+    NAMES.toSorted(),
+  );
   for (const agent of cluster.agents) await agent.stop("SIGKILL");
   await sleep(20_000);
   const text = await allText(cluster, "/shop/db", "/shop/files", "/shop/pinned");

@@ -3,6 +3,7 @@
 import { Command } from "commander";
 import type { LayerInfo } from "../../../contract/layers/api.ts";
 import { listLayers, removeLayer } from "../../../frameworks/sdk/agent/layers.ts";
+import { type AgentNames, agentNames, shownName } from "../../../kernel/agents/name.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { agentClient } from "../../client/agents.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
@@ -11,11 +12,11 @@ import { withSettings } from "../../flags/settings.ts";
 import { printList } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
+import type { AgentRow } from "./agent-calls.ts";
 
 const SHOWN_ID_CHARACTERS = 12;
 
-interface LayerRow extends LayerInfo {
-  readonly hostname: string;
+interface LayerRow extends LayerInfo, AgentNames {
   /** `host:port` */
   readonly agent: string;
   readonly status: "in use" | "idle" | "orphaned";
@@ -44,7 +45,7 @@ export function layerCommand(): Command {
 async function list(flags: OperatorFlags): Promise<void> {
   printList(flags, await fetchLayers(flags, true), "No layers.", {
     ID: ({ id }) => (/^[0-9a-f]{64}$/.test(id) ? id.slice(0, SHOWN_ID_CHARACTERS) : id),
-    AGENT: ({ hostname }) => hostname,
+    AGENT: shownName,
     FRAMEWORK: ({ frameworkName }) => frameworkName,
     ROLE: ({ role }) => role,
     IMAGE: ({ image }) => image.replace(/(sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1"),
@@ -56,16 +57,19 @@ async function list(flags: OperatorFlags): Promise<void> {
 async function remove(names: readonly string[], flags: OperatorFlags): Promise<void> {
   const layers = await fetchLayers(flags, false);
   const selected = names.map((name) => findLayer(layers, name.trim()));
-  for (const { agent, id, hostname } of selected) {
-    await removeLayer(agentClient(), agent, id);
-    if (flags.json !== true) print(`Removed layer ${id} from ${hostname}.`);
+  for (const layer of selected) {
+    await removeLayer(agentClient(), layer.agent, layer.id);
+    if (flags.json !== true) print(`Removed layer ${layer.id} from ${shownName(layer)}.`);
   }
   if (flags.json === true) printJson({ removed: selected.map(({ id }) => id) });
 }
 
-/** Ids are unique only on one agent, so a name may also be `HOSTNAME/ID`. */
+/** Ids are unique only on one agent, so a name may also be `AGENT/ID`. */
 function findLayer(layers: readonly LayerRow[], name: string): LayerRow {
-  const namesOf = ({ id, hostname, agent }: LayerRow) => [id, `${hostname}/${id}`, `${agent}/${id}`];
+  const namesOf = ({ id, hostname, agentName = hostname, agent }: LayerRow) => [
+    id,
+    ...[agentName, hostname, agent].map((each) => `${each}/${id}`),
+  ];
   const exact = layers.filter((layer) => namesOf(layer).includes(name));
   const [layer, ...others] =
     exact.length > 0 ? exact : layers.filter(({ id }) => name !== "" && id.startsWith(name));
@@ -76,7 +80,7 @@ function findLayer(layers: readonly LayerRow[], name: string): LayerRow {
 }
 
 interface StateSummary {
-  readonly slaves: readonly { readonly hostname: string; readonly pid: string }[];
+  readonly slaves: readonly (AgentRow & { readonly pid: string })[];
   readonly frameworks: readonly { readonly name: string }[];
 }
 
@@ -87,13 +91,14 @@ export async function fetchLayers(flags: OperatorFlags, withSize: boolean): Prom
     return frameworks.some(({ name }) => name === frameworkName) ? "idle" : "orphaned";
   };
   const client = agentClient();
-  const lists = slaves.map(async ({ hostname, pid }) => {
-    const agent = pid.replace(/^.*@/, "");
+  const lists = slaves.map(async (row) => {
+    const names = agentNames(row);
+    const agent = row.pid.replace(/^.*@/, "");
     const layers = await listLayers(client, agent, { withSize }).catch((error: unknown) => {
-      printNotice(`The layers of ${hostname} are not listed: ${errorMessage(error)}`);
+      printNotice(`The layers of ${shownName(names)} are not listed: ${errorMessage(error)}`);
       return [];
     });
-    return layers.map((layer) => ({ ...layer, hostname, agent, status: statusOf(layer) }));
+    return layers.map((layer) => ({ ...layer, ...names, agent, status: statusOf(layer) }));
   });
   return (await Promise.all(lists)).flat();
 }

@@ -17,6 +17,7 @@ import {
 } from "../../../host/doctor/problems.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { PROBED_AGENTS_MAX, type ReachabilityReport } from "../../../http/reachability.ts";
+import { agentName } from "../../../kernel/agents/name.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { credentialsFor } from "../../client/agents.ts";
@@ -86,11 +87,11 @@ export async function checkCluster(
       } as const;
       return collect(target, `/tepui/v1/reachability?${query}`);
     }),
-    ...agents.probed.map(({ hostname, pid }) => {
+    ...agents.probed.map((agent) => {
       const target = {
-        name: `agent ${hostname}`,
+        name: `agent ${agentName(agent)}`,
         kind: "agent",
-        address: pid.replace(/^.*@/, ""),
+        address: agent.pid.replace(/^.*@/, ""),
         raftAddress: null,
       } as const;
       return collect(target, "/tepui/v1/agent/reachability");
@@ -155,10 +156,10 @@ async function adviseOnLimits(
   if (namespaces.length === 0 && !isProduction) return [];
   if (!body.ok) return [finding("limits", "skipped", `cannot list the namespaces: ${body.error}`)];
   const credentials = await credentialsFor(null).catch(() => undefined);
-  const flags = agents.map(async ({ hostname, pid }) => {
-    const report = reports.find(({ address }) => pid.endsWith(`@${address}`));
+  const flags = agents.map(async (agent) => {
+    const report = reports.find(({ address }) => agent.pid.endsWith(`@${address}`));
     const response = report && (await readProcessFlags(report, credentials));
-    return response?.ok ? [[hostname, response.value] as const] : [];
+    return response?.ok ? [[agentName(agent), response.value] as const] : [];
   });
   return checkNamespaceLimits(namespaces, new Map((await Promise.all(flags)).flat()));
 }
@@ -210,7 +211,7 @@ async function listAgents(
   const findings: Finding[] = [];
   const fix = "Run sudo tepui doctor on those machines, and read the agents' logs.";
   if (disconnected.length > 0) {
-    const names = listNames(disconnected.map(({ hostname }) => hostname));
+    const names = listNames(disconnected.map((agent) => agentName(agent)));
     findings.push(finding("agents", "failure", `disconnected from the leader: ${names}`, { fix }));
   }
   const metrics = await read(leader ?? "", "/metrics");

@@ -12,7 +12,7 @@ const NO_NAMESPACES = finding("limits", "warning", "the cluster has no namespace
   commands: ["tepui namespace create NAME"],
 });
 
-/** @param agentFlags the body of each agent's `/flags`, by hostname */
+/** @param agentFlags the body of each agent's `/flags`, by the agent's name */
 export function checkNamespaceLimits(
   namespaces: readonly Limited[],
   agentFlags: ReadonlyMap<string, string>,
@@ -52,17 +52,12 @@ function checkDiskUse(namespaces: readonly Limited[]): readonly Finding[] {
 }
 
 function checkDiskEnforcement(agentFlags: ReadonlyMap<string, string>): readonly Finding[] {
-  const hostnames = [...agentFlags].filter(([, body]) => !enforcesDisk(body)).map(([hostname]) => hostname);
-  if (hostnames.length === 0) return [];
+  const names = [...agentFlags].filter(([, body]) => !enforcesDisk(body)).map(([name]) => name);
+  if (names.length === 0) return [];
   return [
-    finding(
-      "limits",
-      "warning",
-      `agents that do not limit the disk usage of tasks: ${listNames(hostnames)}`,
-      {
-        fix: `Set "${DISK_FLAG}": true in their settings and restart them. Tasks that use more than their disk are then stopped.`,
-      },
-    ),
+    finding("limits", "warning", `agents that do not limit the disk usage of tasks: ${listNames(names)}`, {
+      fix: `Set "${DISK_FLAG}": true in their settings and restart them. Tasks that use more than their disk are then stopped.`,
+    }),
   ];
 }
 

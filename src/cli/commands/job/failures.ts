@@ -1,7 +1,9 @@
 // Describes the failed tasks of a run for `tepui job show`.
+
 import type { RetryCheck } from "../../../frameworks/jobs/api/retry-check.ts";
 import { formatValidationError } from "../../../host/definitions/client.ts";
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { COUNTS_ONLY, jobPath, type RunSummary, type RunView } from "../../client/jobs.ts";
@@ -33,7 +35,7 @@ export async function failureLines(
     `Failed tasks of run ${id}: ${shortened(failedIndices)}`,
     ...tableOf(failures, {
       INDEX: ({ index }) => `${index}`,
-      HOST: ({ host }) => host,
+      HOST: shownName,
       ...exitColumns(failures),
       REASON: ({ message, status }) => message ?? status,
     }),

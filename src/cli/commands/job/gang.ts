@@ -1,5 +1,7 @@
 // The gang flags of `tepui job run`, and the ranks that `tepui job show` lists.
+
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { jobPath, type RunView } from "../../client/jobs.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import type { Setting } from "../../flags/settings.ts";
@@ -46,7 +48,7 @@ export async function rankLines(client: ServicesClient, jobId: string, id: strin
   const lines = tableOf(tasks, {
     RANK: ({ index }) => `${index}`,
     STATE: ({ status }) => status.replace("TASK_", "").toLowerCase(),
-    HOST: ({ host }) => host,
+    HOST: shownName,
     TASK: ({ id }) => id,
     ...exitColumns(tasks),
   });

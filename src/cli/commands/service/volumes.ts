@@ -6,6 +6,7 @@ import { allVolumesOf } from "../../../frameworks/services/core/members/member-s
 import { unreachableTimeoutsOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath, isWithin } from "../../../frameworks/shared/definitions/paths.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { checkVolumeDrivers } from "../../client/volume-drivers.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
@@ -62,12 +63,13 @@ export async function confirmGroupVolumes(
   if (unnamed.length > 0) await confirmDeletion(unnamed.map(describe), flags);
 }
 
-function row({ service, containerPath, size, host, state }: VolumeView): readonly string[] {
-  return [service, containerPath, String(size ?? ""), host, state];
+function row(volume: VolumeView): readonly string[] {
+  const { service, containerPath, size, state } = volume;
+  return [service, containerPath, String(size ?? ""), shownName(volume), state];
 }
 
-function describe({ service, containerPath, host }: VolumeView): string {
-  return `volume ${containerPath} of ${service} on ${host}`;
+function describe(volume: VolumeView): string {
+  return `volume ${volume.containerPath} of ${volume.service} on ${shownName(volume)}`;
 }
 
 export function covers(id: string, service: string): boolean {

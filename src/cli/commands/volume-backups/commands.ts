@@ -1,7 +1,9 @@
 // `tepui volume backup`, `backups` and `restore`.
+
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { VolumeBackupStatus } from "../../../contract/backups/views.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { CONSISTENCIES, type Consistency, type Retention } from "../../../kernel/volumes/backup-policy.ts";
 import { sendChange } from "../../client/volume-backups.ts";
 import { requireDriver } from "../../client/volume-drivers.ts";
@@ -198,12 +200,11 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
     ? sendChange(flags, "DELETE /tepui/v1/volume-restores", { query })
     : sendChange(flags, "POST /tepui/v1/volume-restores", { query, body }));
   const { chosenBackup, restore } = started;
-  const { backupId, hostname } = restore ?? {};
   if (json !== true)
     print(
       cancel
         ? "Canceled the restore."
-        : `Restoring volume ${started.name} from backup ${backupId} on ${hostname}.`,
+        : `Restoring volume ${started.name} from backup ${restore?.backupId} on ${restore && shownName(restore)}.`,
     );
   if (json !== true) printBackupAge(started);
   warnOfOldTask(started);

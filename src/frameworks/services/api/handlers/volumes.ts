@@ -1,23 +1,23 @@
 // `/v2/volumes`, which Marathon does not have: lists persistent volumes, and deletes those that no instance uses.
 
+import type { HostRef } from "../../../../kernel/agents/name.ts";
 import { json, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, idParam } from "../../../shared/api/request.ts";
 import { isWithin } from "../../../shared/definitions/paths.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import { agentOfPlace } from "../../../shared/placement/place.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
 import type { Instance, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
 import { specOf } from "../render/specs.ts";
 
-export interface VolumeView {
+export interface VolumeView extends HostRef {
   readonly service: PathId;
   readonly containerPath: string;
   readonly persistenceId: string;
   /** Megabytes. */
   readonly size: number | undefined;
-  readonly agentId: string;
-  readonly host: string;
   /** `retained` means that its service was deleted or scaled down. */
   readonly state: "in use" | "retained";
 }
@@ -52,8 +52,7 @@ function volumeViews(state: ServicesState, instance: Instance): readonly VolumeV
     size:
       spec &&
       settingsOf(spec).persistentVolumes.find((each) => each.containerPath === containerPath)?.info.size,
-    agentId: place.agentId,
-    host: place.host,
+    ...agentOfPlace(place),
     state: goal === "Stopped" ? "retained" : "in use",
   }));
 }
