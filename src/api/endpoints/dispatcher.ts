@@ -102,7 +102,8 @@ export class EndpointDispatcher {
     const context = { ...this.#context, reads, master: withPrincipal(this.#context.master, principal) };
     // The table's type has already matched each handler with its declaration.
     const handler = (PATH_HANDLERS as Readonly<Record<string, unknown>>)[declared.name] as EndpointHandler;
-    const typed = { ...request, params: paramsOf(declared, rest), parse: () => readJson(spec, body) };
+    // A closure would share its variables with the one below, which lives until the response.
+    const typed = { ...request, params: paramsOf(declared, rest), parse: readJson.bind(null, spec, body) };
     return Promise.resolve(handler(context, typed, exchange)).then(
       (reply) =>
         reply && withFreshness(filterJsonReply(context, principal, spec, jsonp, reply), reads.freshness),

@@ -124,7 +124,7 @@ export function resolveOwner(query: URLSearchParams, principal: Principal | null
 export function parseStoreName(rest: string, owner: string): Result<StoreName | null, string> {
   if (rest === "" || rest === "/") return ok(null);
   const name = tryDecodeUri(rest.slice(1));
-  const isName = name !== null && name !== "" && !name.includes("/") && isWellFormed(name);
+  const isName = name !== null && name !== "" && !name.includes("/") && name.isWellFormed();
   if (!isName || name.length > STORE_NAME_CHARACTERS_MAX)
     return err(`A store's name must have 1 to ${STORE_NAME_CHARACTERS_MAX} characters, without slashes`);
   return ok({ owner, name });
@@ -168,9 +168,10 @@ function parseValues(
 ): Result<readonly StoreValue[], StoreRequestError> {
   const values: StoreValue[] = [];
   for (const [key, input] of Object.entries(put)) {
-    const { value, secret = false, redacted, ...rest } = isObject(input) ? input : { value: input };
-    const declares = declarationIn(rest);
-    if (typeof value !== "string" || typeof secret !== "boolean" || !isWellFormed(value))
+    const fields = isObject(input) ? input : { value: input };
+    const { value, secret = false, redacted } = fields;
+    const declares = declarationIn(fields);
+    if (typeof value !== "string" || typeof secret !== "boolean" || !value.isWellFormed())
       return malformed(
         `The value of "${key}" must be a string or {"value": a string, "secret": true}. Serialize JSON values as strings`,
       );
@@ -252,13 +253,9 @@ function validateSize({ put, deleted }: StoreChangeRequest): StoreRequestError |
   return { kind: "too-large", message };
 }
 
-function isShort(value: unknown, charactersMax: number): value is string {
-  return typeof value === "string" && value !== "" && value.length <= charactersMax && isWellFormed(value);
-}
-
 /** A lone surrogate would become a different character in the log's UTF-8. */
-function isWellFormed(text: string): boolean {
-  return !/\p{Surrogate}/u.test(text);
+function isShort(value: unknown, charactersMax: number): value is string {
+  return typeof value === "string" && value !== "" && value.length <= charactersMax && value.isWellFormed();
 }
 
 function malformed(message: string): { readonly ok: false; readonly error: StoreRequestError } {
