@@ -15,11 +15,12 @@ import type { Inflate } from "./store-records.ts";
 export function crowdedMembers(
   state: ClusterState,
   inflate: Inflate,
+  isSelected: (id: string) => boolean,
 ): readonly { readonly id: string; readonly text: string }[] {
   const agents = [...state.agents.values()].filter(
     (each) => isConnected(each) && each.deactivation === undefined,
   );
-  return instancesByService(state, inflate).flatMap(({ id, instances, specAt }) => {
+  return instancesByService(state, inflate, isSelected).flatMap(({ id, instances, specAt }) => {
     if (!instances.every(({ member, condition }) => member !== undefined && condition === "Running"))
       return [];
     const byAgent = Map.groupBy(instances, ({ place }) => place?.agentId);

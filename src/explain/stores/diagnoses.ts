@@ -36,29 +36,26 @@ const AWAITED_LISTED_MAX = 10;
 const CONTAINERS_LISTED_MAX = 100;
 
 /**
- * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
+ * @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
  */
 export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?: number) {
-  const read = <Prefix extends string>(prefix: Prefix) =>
-    new Map(readRecords(state, "marathon", prefix, inflate));
-  const specs = read("spec/");
-  const desiredVersions = read("wanted/");
-  const failures = read("failure/");
-  const delays = read("delay/");
-  const autoscalers = read("autoscaler/");
-  const skips = read("skips/");
+  const read = <Key extends string>(key: Key) => readRecord(state, "marathon", key, inflate);
   const instances = instancesBySpec(state, inflate);
   const deployments = new Map<string, StoredDeployment>();
-  for (const deployment of read("deployment/").values())
+  for (const [, deployment] of readRecords(state, "marathon", "deployment/", inflate))
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
   const cluster = createDiagnosisEnvironment(state, "marathon");
   const withTaskCauses = taskDiagnoser(state, "services");
   const withConflicts = conflictDiagnoser(state);
   const diagnose = (id: string, environment: Environment): DiagnosisReport | undefined => {
-    const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
-    const spec = specAt(desiredVersions.get(id));
+    const specAt = (version: string | undefined) => read(`spec/${id}@${version}`);
+    const spec = specAt(read(`wanted/${id}`));
     if (spec === undefined) return undefined;
-    const records = { deployment: deployments.get(id), failure: failures.get(id), delay: delays.get(id) };
+    const records = {
+      deployment: deployments.get(id),
+      failure: read(`failure/${id}`),
+      delay: read(`delay/${id}`),
+    };
     const diagnosis = diagnoseService(
       {
         spec,
@@ -69,10 +66,10 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
       },
       environment,
     );
-    const autoscaler = autoscalers.get(id);
+    const autoscaler = read(`autoscaler/${id}`);
     const autoscaling = autoscaler && { autoscaling: autoscalingLines(autoscaler) };
     const volumes = allVolumesOf(spec);
-    const own = withSkips(state, withTaskCauses(diagnosis, id), skips.get(id)?.skips, volumes);
+    const own = withSkips(state, withTaskCauses(diagnosis, id), read(`skips/${id}`)?.skips, volumes);
     const withVolumes = withLostDisks(state, withVolumeCauses(state, own, volumes, wallMs), {
       spec,
       instances: instances.get(id) ?? [],
@@ -109,10 +106,15 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
 }
 
 /** Returns the instances of each service, and a reader of their versions. */
-export function instancesByService(state: ClusterState, inflate: Inflate) {
-  return [...instancesBySpec(state, inflate)].map(([id, instances]) => ({
+export function instancesByService(
+  state: ClusterState,
+  inflate: Inflate,
+  isSelected = (_id: string) => true,
+) {
+  const bySpec = instancesBySpec(state, inflate);
+  return [...bySpec.keys()].filter(isSelected).map((id) => ({
     id,
-    instances,
+    instances: bySpec.get(id) ?? [],
     specAt: (version = "") => readRecord(state, "marathon", `spec/${id}@${version}`, inflate),
   }));
 }

@@ -38,7 +38,7 @@ export function unspreadServices(
   isSelected = (_id: string) => true,
 ): ReadonlyMap<string, string> {
   const whole = unfilteredState(state);
-  const found = new Map(crowdedMembers(state, inflate).map(({ id, text }) => [id, text]));
+  const found = new Map(crowdedMembers(state, inflate, isSelected).map(({ id, text }) => [id, text]));
   const deployments = [...readRecords(state, "marathon", "deployment/", inflate)];
   const deploying = new Set(deployments.flatMap(([, { steps }]) => steps.flat().map(({ specId }) => specId)));
   const zones = new Set(
@@ -46,12 +46,12 @@ export function unspreadServices(
   );
   let matches = 0;
   let searches = 0;
-  for (const { id, instances: all, specAt } of instancesByService(state, inflate)) {
+  for (const { id, instances: all, specAt } of instancesByService(state, inflate, isSelected)) {
     const instances = all.filter(({ goal }) => goal === "Running");
     const places = instances.flatMap(
       ({ condition, place, isMoving }) => (condition === "Running" && !isMoving && place) || [],
     );
-    if (!isSelected(id) || deploying.has(id) || places.length < Math.max(2, instances.length)) continue;
+    if (deploying.has(id) || places.length < Math.max(2, instances.length)) continue;
     const sharing = new Sharing(places);
     if (![...zones].some((zone) => sharing.relievedBy(zone, "") !== undefined)) continue;
     const spec = specAt(readRecord(state, "marathon", `wanted/${id}`, inflate));

@@ -78,17 +78,27 @@ export function readRecord<Name extends string, Key extends string>(
   return entry && (readValue(store, entry, inflate) as ValueOf<Name, Key> | undefined);
 }
 
-const instancesOfState = perRevision((): { bySpec?: ReadonlyMap<string, readonly Instance[]> } => ({}));
+const SPEC_ID = /"specId":"([^"\\]+)"/;
 
-export function instancesBySpec(
-  state: ClusterState,
-  inflate: Inflate,
-): ReadonlyMap<string, readonly Instance[]> {
+const instancesOfState = perRevision((): { bySpec?: InstancesBySpec } => ({}));
+
+type InstancesBySpec = Pick<ReadonlyMap<string, readonly Instance[]>, "get" | "keys">;
+
+/** Parses only the instances of the services that are looked up, because most requests are about one. */
+export function instancesBySpec(state: ClusterState, inflate: Inflate): InstancesBySpec {
   const known = instancesOfState(state);
-  known.bySpec ??= Map.groupBy(
-    Array.from(readRecords(state, "marathon", "instance/", inflate), ([, instance]) => instance),
-    ({ specId }) => specId,
+  if (known.bySpec !== undefined) return known.bySpec;
+  const store = findBuiltInStore(state, "marathon");
+  const read = (entry: StoredEntry) => readValue("marathon", entry, inflate) as Instance | undefined;
+  const entries = Map.groupBy(
+    store === undefined ? [] : entriesNear(state, store, "instance/"),
+    (entry) => SPEC_ID.exec(shownValue(entry))?.[1] ?? read(entry)?.specId ?? "",
   );
+  entries.delete("");
+  known.bySpec = {
+    keys: () => entries.keys(),
+    get: (id) => entries.get(id)?.flatMap((entry) => read(entry) ?? []),
+  };
   return known.bySpec;
 }
 
