@@ -98,6 +98,8 @@ export function needsDrain(
 
 /** A task runs only where all its volumes are, so those that it mounted last stay together. Local ones come first. */
 export function withCompanions(state: ClusterState, volume: NamedVolume): readonly NamedVolume[] {
+  // A drain asks this for each of an agent's volumes, which can be a thousand.
+  if (volume.users.length === 0) return [volume];
   const keysOf = ({ frameworkId, taskId }: VolumeUser) => `${frameworkId} ${taskId}`;
   const neighbors = (state.agents.get(volume.agentId)?.volumes ?? [])
     .flatMap(({ named }) => (named && findNamedVolume(state, named)) ?? [])
