@@ -110,12 +110,21 @@ export interface HistoryDependencies extends TaskStatusFormatter {
   readonly runWhatif: RunWhatif;
 }
 
-const VIEWS: Readonly<
-  Record<
-    string,
-    (state: ClusterState, query: ListQuery, inflate: Inflate, decoders: HistoryDependencies) => object
-  >
-> = {
+type RenderList = (
+  state: ClusterState,
+  query: ListQuery,
+  inflate: Inflate,
+  decoders: HistoryDependencies,
+) => object;
+type RenderDetail = (
+  state: ClusterState,
+  id: string,
+  inflate: Inflate,
+  decoders: Decoders,
+  query: HistoryRequest["query"],
+) => object | null;
+
+const VIEWS = {
   overview,
   agents: (state, query) => paginate(agentRows(state), query),
   pools: (state, { only }) => ({ pools: poolInfos(state, currentTime(state, only?.now)) }),
@@ -144,20 +153,9 @@ const VIEWS: Readonly<
   namespaces: (state) => ({ names: [...state.namespaces.keys()].sort() }),
   waiting: (state, { limit }, inflate) => pendingView(state, inflate, limit),
   find: (state, { search = "" }, inflate) => ({ found: searchObjects(state, search, inflate) }),
-};
+} satisfies Record<string, RenderList>;
 /** Views of a single object, by ID. */
-const DETAILS: Readonly<
-  Record<
-    string,
-    (
-      state: ClusterState,
-      id: string,
-      inflate: Inflate,
-      decoders: Decoders,
-      query: HistoryRequest["query"],
-    ) => object | null
-  >
-> = {
+const DETAILS = {
   waiting: findPendingWorkload,
   agents: agentDetail,
   drain: drainPlan,
@@ -165,7 +163,14 @@ const DETAILS: Readonly<
   services: serviceDetail,
   jobs: (state, id, inflate, _decoders, query) => jobDetail(state, id, inflate, query.embed !== "taskCounts"),
   "workload-tasks": (state, id, _inflate, decoders, query) => workloadTasks(state, id, decoders, query),
+} satisfies Record<string, RenderDetail>;
+
+export type AtPosition<View> = ReturnType<typeof positionFields> & NonNullable<View>;
+/** The response of each of those views, by its path. */
+export type HistoryViews = { [Path in keyof typeof VIEWS]: AtPosition<ReturnType<(typeof VIEWS)[Path]>> } & {
+  [Path in keyof typeof DETAILS as `${Path}/{id}`]: AtPosition<ReturnType<(typeof DETAILS)[Path]>>;
 };
+
 /** The views that read log entries or marks, even without `at`. */
 const PAST_VIEWS: ReadonlySet<string> = new Set([
   "deployers",
@@ -244,12 +249,12 @@ export async function handleHistoryRequest(
       definitionView(state, subject, dependencies.inflate),
     );
   }
-  const detail = ids.length === 1 && Object.hasOwn(DETAILS, view) ? DETAILS[view] : undefined;
+  const detail = ids.length === 1 ? lookUp<RenderDetail>(DETAILS, view) : undefined;
   if (detail !== undefined)
     return await renderAt(historyReader, at, ({ state }) =>
       detail(state, ids[0] ?? "", dependencies.inflate, dependencies, query),
     );
-  const render = ids.length === 0 && Object.hasOwn(VIEWS, view) ? VIEWS[view] : undefined;
+  const render = ids.length === 0 ? lookUp<RenderList>(VIEWS, view) : undefined;
   if (render === undefined)
     return {
       status: 404,
@@ -258,6 +263,10 @@ export async function handleHistoryRequest(
   return await renderAt(historyReader, at, ({ state }) =>
     render(state, parseListQuery(query), dependencies.inflate, dependencies),
   );
+}
+
+function lookUp<Render>(views: Readonly<Record<string, Render>>, name: string): Render | undefined {
+  return Object.hasOwn(views, name) ? views[name] : undefined;
 }
 
 async function placement(

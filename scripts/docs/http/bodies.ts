@@ -1,5 +1,6 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
+// The routes in src/api/routes and most views of the history need no entry.
 
 import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
@@ -41,43 +42,23 @@ import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/def
 import type { TargetGroup } from "../../../src/frameworks/services/discovery/prometheus.ts";
 import type { TraefikConfiguration } from "../../../src/frameworks/services/discovery/traefik.ts";
 import type { RejectionBody } from "../../../src/frameworks/shared/definitions/rejection.ts";
-import type { agentDetail, agentRow } from "../../../src/history/views/agents.ts";
+import type { AtPosition } from "../../../src/history/handler.ts";
 import type { definitionView } from "../../../src/history/views/definition.ts";
-import type { diagnoseByName } from "../../../src/history/views/diagnoses.ts";
-import type { frameworkDetail, frameworkRow } from "../../../src/history/views/frameworks.ts";
-import type { jobDetail, jobRows } from "../../../src/history/views/jobs.ts";
-import type { maintenanceView } from "../../../src/history/views/maintenance.ts";
-import type { mastersView } from "../../../src/history/views/masters.ts";
-import type { offerRows } from "../../../src/history/views/offers.ts";
-import type { orphansView } from "../../../src/history/views/orphans.ts";
-import type { overview } from "../../../src/history/views/overview.ts";
-import type { Page } from "../../../src/history/views/paginate.ts";
-import type { POOL_VIEWS } from "../../../src/history/views/pool/lists.ts";
-import type { problemsView } from "../../../src/history/views/problems.ts";
 import type { QueuePage } from "../../../src/history/views/queue/model.ts";
-import type { findPendingWorkload, pendingView } from "../../../src/history/views/queue/pending.ts";
-import type { roleRows } from "../../../src/history/views/roles.ts";
-import type { searchObjects } from "../../../src/history/views/search.ts";
-import type { serviceDetail, serviceRows } from "../../../src/history/views/services.ts";
-import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
-import type { workloadTasks } from "../../../src/history/views/workload-tasks.ts";
+import type { taskDetail } from "../../../src/history/views/tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
-import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
 import type { DrainConsent, DrainRequestBody } from "../../../src/kernel/agents/drain-run.ts";
-import type { PoolListing, PoolRequest } from "../../../src/kernel/agents/pools.ts";
+import type { PoolRequest } from "../../../src/kernel/agents/pools.ts";
 import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
 import type { WaitReason } from "../../../src/placement/reason.ts";
-import type { WaitReport } from "../../../src/state/scheduling/reports/queue-report-model.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;
-type Item<Render> = Returned<Render> extends Iterable<infer Value> ? Value : never;
 /** A request may omit the fields that have a default. */
 type WithDefaults<Value> = Value extends string | number | boolean | undefined
   ? Value
   : Value extends readonly (infer Element)[]
     ? WithDefaults<Element>[]
     : { [Key in keyof Value]?: WithDefaults<Value[Key]> };
-type AtPosition<View> = { index: number; time: number; live: boolean } & View;
 type Position = { index: number; time: number };
 
 export interface Bodies {
@@ -114,43 +95,10 @@ export interface Bodies {
   };
 
   HistorySpan: { first: Position; last: Position };
-  HistoryOverview: AtPosition<Returned<typeof overview>>;
-  HistoryAgents: AtPosition<Page<Returned<typeof agentRow>>>;
-  HistoryAgent: AtPosition<Returned<typeof agentDetail>>;
-  HistoryFrameworks: AtPosition<Page<Returned<typeof frameworkRow>>>;
-  HistoryFramework: AtPosition<Returned<typeof frameworkDetail>>;
-  HistoryTasks: AtPosition<Returned<typeof taskList>>;
   HistoryTask: AtPosition<Returned<typeof taskDetail>>;
-  HistoryDrain: AtPosition<DrainPlan>;
-  HistoryWorkloadTasks: AtPosition<Returned<typeof workloadTasks>>;
-  HistoryDockerProjects: AtPosition<Returned<(typeof POOL_VIEWS)["docker-projects"]>>;
-  HistoryDockerContainers: AtPosition<Returned<(typeof POOL_VIEWS)["docker-containers"]>>;
-  HistoryKubernetesClusters: AtPosition<Returned<(typeof POOL_VIEWS)["kubernetes-clusters"]>>;
-  HistoryKubernetesPods: AtPosition<Returned<(typeof POOL_VIEWS)["kubernetes-pods"]>>;
-  HistorySparkApplications: AtPosition<Returned<(typeof POOL_VIEWS)["spark-applications"]>>;
-  HistoryVolumes: AtPosition<Returned<(typeof POOL_VIEWS)["volumes"]>>;
-  HistoryNetworks: AtPosition<Returned<(typeof POOL_VIEWS)["networks"]>>;
-  HistoryImages: AtPosition<Returned<(typeof POOL_VIEWS)["images"]>>;
-  HistoryPreemptions: AtPosition<Returned<(typeof POOL_VIEWS)["preemptions"]>>;
-  HistoryRoles: AtPosition<Page<Item<typeof roleRows>>>;
-  HistoryOffers: AtPosition<Page<Item<typeof offerRows>>>;
-  HistoryServices: AtPosition<Page<Item<typeof serviceRows>>>;
-  HistoryService: AtPosition<Returned<typeof serviceDetail>>;
-  HistoryJobs: AtPosition<Page<Item<typeof jobRows>>>;
-  HistoryJob: AtPosition<Returned<typeof jobDetail>>;
   HistoryDefinition: AtPosition<Returned<typeof definitionView>>;
-  HistoryDiagnoses: AtPosition<{ diagnoses: Returned<typeof diagnoseByName> }>;
   HistoryPlacement: AtPosition<{ reason: WaitReason | null }>;
-  HistoryPools: AtPosition<PoolListing>;
-  HistoryOrphans: AtPosition<Returned<typeof orphansView>>;
-  HistoryProblems: AtPosition<Returned<typeof problemsView>>;
-  HistoryMasters: AtPosition<Returned<typeof mastersView>>;
-  HistoryMaintenance: AtPosition<Returned<typeof maintenanceView>>;
   HistoryQueue: AtPosition<QueuePage>;
-  NewTaskWait: { wait: WaitReport | null };
-  HistoryPendingList: AtPosition<Returned<typeof pendingView>>;
-  HistoryPending: AtPosition<Returned<typeof findPendingWorkload>>;
-  HistorySearch: AtPosition<{ found: Returned<typeof searchObjects> }>;
 
   Message: RejectionBody;
   App: App;

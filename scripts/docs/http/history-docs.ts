@@ -1,19 +1,22 @@
 // Documents the views under /tepui/v1/history.
-import type { Bodies } from "./bodies.ts";
+
 import {
   BOOLEAN,
   content,
   INTEGER,
+  json,
   type OperationDoc,
   ok,
   oneOf,
   type Parameters,
   type RouteDocs,
+  ref,
   STRING,
   TEXT,
   typed,
   UNSPECIFIED,
 } from "./operation.ts";
+import type { Schemas } from "./type-schemas.ts";
 
 const AT: Parameters = {
   at: [STRING, "A log index, or a time such as `2026-12-21T03:12:00Z`. Default: now."],
@@ -29,7 +32,10 @@ const NOT_FOUND = {
   404: ["The object does not exist at that time, or the log no longer reaches back to it.", TEXT],
 } as const;
 
-const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
+/** The title names the schema of the response. `Bodies` has its type, unless `HistoryViews` does. */
+type ViewDoc = OperationDoc & { readonly title?: string };
+
+const VIEW_DOCS: Readonly<Record<string, ViewDoc>> = {
   overview: view("Get cluster totals", "HistoryOverview"),
   agents: list("List agents", "HistoryAgents"),
   "agents/{id}": view("Get an agent", "HistoryAgent"),
@@ -150,7 +156,7 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
     required: ["subject"],
     responses: NOT_FOUND,
   }),
-  namespaces: ok("List the names of namespaces", UNSPECIFIED),
+  namespaces: view("List the names of namespaces", "HistoryNamespaces"),
   deployers: ok("Find the users who last deployed services and jobs", UNSPECIFIED, {
     query: {
       workloads: [STRING, "For example, `service /shop/web,job /shop/report`."],
@@ -170,16 +176,21 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   live: ok("Stream change notifications for the web UI", content("text/event-stream")),
 };
 
-export const HISTORY_DOCS: RouteDocs = Object.fromEntries(
-  Object.entries(VIEW_DOCS).map(([path, doc]) => [`GET /tepui/v1/history/${path}`, doc]),
-);
-
-function view(summary: string, body: keyof Bodies, query: Parameters = {}): OperationDoc {
-  return ok(summary, typed(body), { query: { ...AT, ...query }, responses: NOT_FOUND });
+export function historyDocs(schemas: Schemas): RouteDocs {
+  const views = schemas.exportedType("src/history/handler.ts", "HistoryViews");
+  const docs = Object.entries(VIEW_DOCS).map(([path, { title, ...doc }]) => {
+    if (title !== undefined && views.getProperty(path)) schemas.addType(schemas.typeAt(views, path), title);
+    return [`GET /tepui/v1/history/${path}`, doc];
+  });
+  return Object.fromEntries(docs);
 }
 
-function list(summary: string, body: keyof Bodies): OperationDoc {
-  const doc = view(summary, body, {
+function view(summary: string, title: string, query: Parameters = {}): ViewDoc {
+  return { ...ok(summary, json(ref(title)), { query: { ...AT, ...query }, responses: NOT_FOUND }), title };
+}
+
+function list(summary: string, title: string): ViewDoc {
+  const doc = view(summary, title, {
     search: [STRING, "Selects the rows that contain this text."],
     sort: [STRING, "The field to sort by."],
     desc: [BOOLEAN, "Sorts in descending order."],

@@ -117,7 +117,9 @@ function referencedSchemas(paths: object, all: Readonly<Record<string, Schema>>)
   const references = (value: unknown): readonly string[] =>
     JSON.stringify(value).match(/(?<=#\/components\/schemas\/)[^"]+/g) ?? [];
   const names = new Set(references(paths));
-  for (const name of names) for (const other of references(all[name])) names.add(other);
+  for (const name of names) for (const other of references(all[name] ?? {})) names.add(other);
+  const unknown = [...names].filter((name) => all[name] === undefined);
+  if (unknown.length > 0) throw new Error(`These schemas have no type: ${unknown.join(", ")}`);
   return Object.fromEntries([...names].toSorted().map((name) => [name, all[name]]));
 }
 

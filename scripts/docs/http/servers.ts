@@ -27,7 +27,7 @@ import { ROOT } from "../program.ts";
 import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMARIES } from "./calls.ts";
 import { declaredDocs, documentedName, type Tables } from "./declared.ts";
 import { DNS_DOCS } from "./dns-docs.ts";
-import { HISTORY_DOCS } from "./history-docs.ts";
+import { historyDocs } from "./history-docs.ts";
 import { CHRONOS_DOCS, METRONOME_DOCS, RUNS_DOCS } from "./jobs-docs.ts";
 import { MESOS_DOCS, STORE_DOCS } from "./master-docs.ts";
 import { AGENT_DOCS } from "./node-docs.ts";
@@ -149,7 +149,7 @@ export function servers(schemas: Schemas): readonly Server[] {
     [
       "Master: history",
       "The cluster at any point in the retained log. Percent-encode slashes in IDs.",
-      HISTORY_DOCS,
+      historyDocs(schemas),
     ],
     [
       "Master: internal",

@@ -4,7 +4,7 @@ import ts from "typescript";
 import type { FieldRow } from "../../../src/contract/codec/schema.ts";
 import { enumNumbers, messageRows } from "../../../src/contract/generated/schema.ts";
 import { assert } from "../../../src/kernel/assert.ts";
-import { docComment, exportsOf, isMesosMessage } from "../program.ts";
+import { docComment, exportsOf, isMesosMessage, ROOT } from "../program.ts";
 import { arrayOf, BOOLEAN, INTEGER, oneOf, ref, type Schema, STRING } from "./operation.ts";
 
 export const BODIES_FILE = join(import.meta.dirname, "bodies.ts");
@@ -111,6 +111,12 @@ export class Schemas {
         comment: docComment(this.#checker, entry).replaceAll("\n", " "),
         type: this.#checker.getTypeOfSymbol(entry),
       }));
+  }
+
+  exportedType(file: string, name: string): ts.Type {
+    const symbol = exportsOf(this.#program, join(ROOT, file)).find((each) => each.name === name);
+    assert(symbol !== undefined, `${file} exports ${name}`);
+    return this.#checker.getDeclaredTypeOfSymbol(symbol);
   }
 
   /** The type of a nested property. */
