@@ -2,7 +2,6 @@
 import { decodeProtobuf, encodeProtobuf } from "../codec/codec.ts";
 import type { MessageType } from "../codec/schema.ts";
 
-export const INVENTORY_PATH = "/tepui/v1/inventory";
 /** Agents in one request. */
 export const INVENTORY_AGENTS_MAX = 100_000;
 

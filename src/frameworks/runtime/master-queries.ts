@@ -1,8 +1,8 @@
 // One-off requests from a built-in framework to the masters.
 
-import { INVENTORY_PATH, type Inventory, type InventoryRequest } from "../../contract/calls/inventory.ts";
+import type { Inventory, InventoryRequest } from "../../contract/calls/inventory.ts";
+import type { Call, Output, RouteName } from "../../contract/calls/route-request.ts";
 import type { VolumeListing } from "../../contract/named-volumes.ts";
-import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NetworkListing } from "../../contract/network-listing.ts";
 import type { ContainerID, Offer, TaskState } from "../../contract/types.ts";
 import type { TaskUsage } from "../../contract/usage/frames.ts";
@@ -13,6 +13,7 @@ import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.t
 import type { Platform } from "../sdk/platform.ts";
 import { neverRetry } from "../sdk/transport/deletion.ts";
 import { connectToLeader, LeaderClient } from "../sdk/transport/leader-client.ts";
+import { type CallOptions, callRoute } from "../sdk/transport/resource-request.ts";
 import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
@@ -37,17 +38,19 @@ export async function fetchDenial(
   platform: Platform,
   words: readonly string[],
 ): Promise<string | undefined> {
-  const { status, text } = await query(masters, platform, {}, { ...CAN_I, body: JSON.stringify({ words }) });
-  if (status !== 200) throw new FrameworkError("refused", text, status);
-  const { isAllowed, reason } = JSON.parse(text) as { readonly isAllowed: boolean; readonly reason: string };
+  const { isAllowed, reason } = await call(
+    masters,
+    platform,
+    { mayBeMissing: false },
+    "POST /tepui/v1/can-i",
+    { body: { words } },
+  );
   return isAllowed ? undefined : reason;
 }
 
 /** @throws FrameworkError */
 export async function fetchNetworks(masters: readonly string[], platform: Platform): Promise<NetworkListing> {
-  const { status, text } = await query(masters, platform, {}, { method: "GET", path: "/tepui/v1/networks" });
-  if (status !== 200) throw new FrameworkError("refused", text, status);
-  return JSON.parse(text) as NetworkListing;
+  return await call(masters, platform, {}, "GET /tepui/v1/networks");
 }
 
 /** An agent as `/slaves` lists it. */
@@ -133,12 +136,11 @@ export async function fetchTaskUsage(
   service: string,
   agentIds: readonly string[],
 ): Promise<Readonly<Record<string, TaskUsage>>> {
-  const parameters = new URLSearchParams({ service, window: "1m", byTask: "true" });
-  if (agentIds.length <= USAGE_AGENTS_LISTED_MAX) parameters.set("agents", agentIds.join(","));
-  const get = { method: "GET", path: `/tepui/v1/usage?${parameters}`, mayBeMissing: true } as const;
-  const { status, text } = await query(masters, platform, {}, get);
-  if (status !== 200) throw new FrameworkError("refused", text, status);
-  return (JSON.parse(text) as { readonly byTask: Readonly<Record<string, TaskUsage>> }).byTask;
+  const agents = agentIds.length <= USAGE_AGENTS_LISTED_MAX ? agentIds.join(",") : undefined;
+  const query = { service, window: "1m", byTask: true, agents };
+  return (
+    (await call(masters, platform, { mayBeMissing: true }, "GET /tepui/v1/usage", { query })).byTask ?? {}
+  );
 }
 
 /** @throws FrameworkError */
@@ -147,10 +149,9 @@ export async function fetchInventory(
   platform: Platform,
   request: InventoryRequest,
 ): Promise<Inventory> {
-  const post = { method: "POST", path: INVENTORY_PATH, body: JSON.stringify(request) } as const;
-  const { status, text } = await query(masters, platform, {}, post);
-  if (status !== 200) throw new FrameworkError("refused", text, status);
-  return JSON.parse(text) as Inventory;
+  return await call(masters, platform, { mayBeMissing: false }, "POST /tepui/v1/inventory", {
+    body: request,
+  });
 }
 
 /** The reports of `tepui why`, as JSON values. @throws FrameworkError */
@@ -184,9 +185,9 @@ export async function setVolumeAside(
   platform: Platform,
   name: string,
 ): Promise<void> {
-  const path = `/tepui/v1/volumes/set-aside?${new URLSearchParams({ name })}`;
-  const { status, text } = await query(masters, platform, {}, { method: "POST", path });
-  if (status !== 200) throw new FrameworkError("refused", text, status);
+  await call(masters, platform, { mayBeMissing: false }, "POST /tepui/v1/volumes/set-aside", {
+    query: { name },
+  });
 }
 
 /** Succeeds if the store does not exist. The caller retries, for as long as it is the leader. @throws FrameworkError */
@@ -230,7 +231,7 @@ export function namespacesFetcher(masters: readonly string[], platform: Platform
       namespaces = [],
       localNetworks = [],
       version,
-    } = (await get<NamespaceListing>(NAMESPACES_AFTER)) ?? {};
+    } = (await get<Output<"GET /tepui/v1/namespaces">>(NAMESPACES_AFTER)) ?? {};
     if (namespaces.length === 0) return { ...NO_NAMESPACES, version };
     hasClusterNetwork ||= typeof (await get<NetworkListing>("/tepui/v1/networks"))?.range === "string";
     return {
@@ -257,10 +258,14 @@ export function namespacesWaiter(masters: readonly string[], platform: Platform)
   };
 }
 
-interface NamespaceListing {
-  readonly namespaces: readonly NamespaceInfo[];
-  readonly localNetworks?: readonly string[];
-  readonly version?: string;
+async function call<Name extends RouteName>(
+  masters: readonly string[],
+  platform: Platform,
+  options: CallOptions,
+  ...route: Call<Name>
+) {
+  const client = connectToLeader({ masters, platform });
+  return await callRoute<Name>(client, options, ...route).finally(() => client.close());
 }
 
 async function query(
@@ -279,10 +284,7 @@ export async function findVolume(
   platform: Platform,
   name: string,
 ): Promise<VolumeListing["volumes"][number] | undefined> {
-  const path = `/tepui/v1/volumes?${new URLSearchParams({ name })}`;
-  const listed = await query(masters, platform, {}, { method: "GET", path });
-  if (listed.status !== 200) throw new FrameworkError("refused", listed.text, listed.status);
-  return (JSON.parse(listed.text) as VolumeListing).volumes[0];
+  return (await call(masters, platform, {}, "GET /tepui/v1/volumes", { query: { name } })).volumes[0];
 }
 
 /** Succeeds if the volume does not exist, and leaves one that was created before `sinceMs`. @throws FrameworkError */

@@ -1,7 +1,7 @@
 // The tasks and volumes that a framework reads after a restore.
 import { expect, test } from "vitest";
 import { getInventory } from "../../../../src/api/endpoints/tepui/inventory.ts";
-import { INVENTORY_PATH, type Inventory, unpack } from "../../../../src/contract/calls/inventory.ts";
+import { type Inventory, unpack } from "../../../../src/contract/calls/inventory.ts";
 import { messageTypes } from "../../../../src/contract/message-types.ts";
 import { call, subscribe } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
@@ -48,7 +48,7 @@ test("it has the newer tasks without secrets, and the volumes, for those who may
 
   const request = { frameworkId: framework_id.value, agents: [agentId] };
   const read = async (body: object): Promise<Inventory> =>
-    JSON.parse((await call(port, INVENTORY_PATH, body)).text);
+    JSON.parse((await call(port, "/tepui/v1/inventory", body)).text);
   await expect
     .poll(() => read(request))
     .toMatchObject({ connections: { [agentId]: "connected" }, liveTasks: ["t"] });
@@ -66,7 +66,7 @@ test("it has the newer tasks without secrets, and the volumes, for those who may
   ]);
   const since = described?.tasks[0]?.launchedAt;
   expect(await read({ ...request, since })).toMatchObject({ liveTasks: ["t"], agents: [{ tasks: [] }] });
-  expect((await call(port, INVENTORY_PATH, { agents: "all" })).status).toBe(400);
+  expect((await call(port, "/tepui/v1/inventory", { agents: "all" })).status).toBe(400);
 
   const refusing = { master, gate: { authorize: (_: unknown, needs: unknown) => needs } };
   expect(
