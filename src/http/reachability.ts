@@ -1,24 +1,16 @@
 // Tests whether this machine can open TCP connections to other members of the cluster. Masters and agents serve the
 // results to `tepui doctor`.
 import { connect } from "node:net";
+import type { ProbeResult, ReachabilityReport } from "../contract/calls/reachability.ts";
 import { parseAddress } from "../kernel/address.ts";
+
+export type { ProbeResult };
 
 /** Long enough for one retransmission of the SYN. */
 const CONNECT_TIMEOUT_MS = 3_000;
 
 /** The number of agents that a master probes for one request. */
 export const PROBED_AGENTS_MAX = 100;
-
-export interface ProbeResult {
-  /** `host:port` */
-  readonly address: string;
-  /** An error code such as ECONNREFUSED or ETIMEDOUT, or null if the connection succeeded. */
-  readonly error: string | null;
-}
-
-export interface ReachabilityReport {
-  readonly probes: readonly ProbeResult[];
-}
 
 /** Concurrent requests share one connection per address, so clients cannot exhaust the file descriptors. */
 export class TcpProber {

@@ -2,6 +2,7 @@
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 // The routes in src/api/routes and most views of the history need no entry.
 
+import type { ReachabilityReport } from "../../../src/contract/calls/reachability.ts";
 import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { NamespaceChanges, NewNamespace } from "../../../src/contract/namespace-listing.ts";
@@ -46,7 +47,6 @@ import type { AtPosition } from "../../../src/history/handler.ts";
 import type { definitionView } from "../../../src/history/views/definition.ts";
 import type { QueuePage } from "../../../src/history/views/queue/model.ts";
 import type { taskDetail } from "../../../src/history/views/tasks.ts";
-import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type { DrainConsent, DrainRequestBody } from "../../../src/kernel/agents/drain-run.ts";
 import type { PoolRequest } from "../../../src/kernel/agents/pools.ts";
 import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";

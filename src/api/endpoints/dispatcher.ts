@@ -8,13 +8,14 @@ import type { PathSpec } from "../../contract/calls/master-calls.ts";
 import { decodeText } from "../../contract/decode-text.ts";
 import { readBody } from "../../http/request-body.ts";
 import type { RouteMatch } from "../../http/routes.ts";
+import { err } from "../../kernel/result.ts";
 import { asOwnerOfStore } from "../../migrations/state/token-principals.ts";
 import { requestsForAll } from "../auth/gate.ts";
 import { withPrincipal } from "../auth/with-principal.ts";
 import { type ApiContext, rejectUnlessLeader } from "../context.ts";
 import { rejectInvalidUtf8 } from "../http/calls.ts";
 import { acceptsGzip } from "../http/compressor.ts";
-import { forbidden, methodNotAllowed, type Reply, text, tooLarge } from "../http/reply.ts";
+import { badRequest, forbidden, methodNotAllowed, type Reply, text, tooLarge } from "../http/reply.ts";
 import { filterIfRestricted, filterJsonReply } from "../lists/filter-reply.ts";
 import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
 import type { OperatorEndpoint } from "../operator/endpoint.ts";
@@ -103,7 +104,7 @@ export class EndpointDispatcher {
     // The table's type has already matched each handler with its declaration.
     const handler = (PATH_HANDLERS as Readonly<Record<string, unknown>>)[declared.name] as EndpointHandler;
     // A closure would share its variables with the one below, which lives until the response.
-    const typed = { ...request, params: paramsOf(declared, rest), parse: readJson.bind(null, spec, body) };
+    const typed = { ...request, params: paramsOf(declared, rest), parse: parseBody.bind(null, spec, body) };
     return Promise.resolve(handler(context, typed, exchange)).then(
       (reply) =>
         reply && withFreshness(filterJsonReply(context, principal, spec, jsonp, reply), reads.freshness),
@@ -130,6 +131,11 @@ export class EndpointDispatcher {
       ? null
       : forbidden(NOT_AUTHORIZED_FOR_ALL);
   }
+}
+
+function parseBody(spec: Declaration["spec"], body: string) {
+  const parsed = readJson(spec, body);
+  return parsed.ok ? parsed : err(badRequest(parsed.error));
 }
 
 function isStorePath(spec: PathSpec): boolean {

@@ -1,11 +1,11 @@
 // The routes for the masters themselves, for diagnostics and usage, and between Tepui's own components.
 import * as z from "zod";
+import type { ReachabilityReport } from "../../contract/calls/reachability.ts";
 import { json } from "../../contract/calls/route.ts";
 import type { UpgradeView } from "../../contract/calls/upgrade.ts";
 import type { LeaderReport } from "../../contract/election/protocol.ts";
 import type { AccountingReport } from "../../contract/usage/accounting.ts";
 import type { Readable, WhyReport } from "../../explain/cluster/why.ts";
-import type { ReachabilityReport } from "../../http/reachability.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../kernel/address.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
 import type { MemberView } from "../../master/members.ts";

@@ -5,7 +5,6 @@ import type { Route } from "../../contract/calls/route.ts";
 import { unknownField } from "../../contract/schema/requests.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { parseJson } from "../../kernel/text/json.ts";
-import { badRequest, type Reply } from "../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../limits.ts";
 
 export interface MasterRoute extends Route, Pick<ReadPathSpec, "requiresAllObjects"> {
@@ -47,13 +46,13 @@ export function must(predicate: string) {
 export function readJson<Value>(
   route: { readonly body?: z.ZodType<Value> | Route["body"] },
   text: string,
-): Result<Value, Reply> {
+): Result<Value, string> {
   const options = { error: describe, abortEarly: true };
   const result = (route.body as z.ZodType<Value>).safeParse(
     text.trim() === "" ? {} : parseJson(text),
     options,
   );
-  return result.success ? ok(result.data) : err(badRequest(result.error.issues[0]?.message ?? ""));
+  return result.success ? ok(result.data) : err(result.error.issues[0]?.message ?? "");
 }
 
 const TYPE_NAMES: Readonly<Record<string, string>> = {

@@ -1,4 +1,5 @@
-// Tepui's own routes on the masters. Clients import only the types, because zod is slow to load.
+// Tepui's own routes on the masters. Clients import only the types, because zod is slow to load. The web UI is such a
+// client, so nothing that this directory imports may use Node.
 import type * as z from "zod";
 import { ACCESS_ROUTES } from "./access.ts";
 import { AGENT_ROUTES } from "./agents.ts";

@@ -1,6 +1,6 @@
 // The response to GET /tepui/v1/status.
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
-import type { DiskStatus } from "../../contract/metrics/disk-pressure.ts";
+import type { DiskStatus } from "../../contract/metrics/disk-status.ts";
 import type { MemberView } from "../../master/members.ts";
 import type { MasterStatus as RaftStatus } from "../../master/types.ts";
 import type { Expiry } from "../../state/health/expiries.ts";

@@ -1,6 +1,4 @@
 // What agents hold for one framework. After a restore, a framework compares it with its store.
-import { decodeProtobuf, encodeProtobuf } from "../codec/codec.ts";
-import type { MessageType } from "../codec/schema.ts";
 
 /** Agents in one request. */
 export const INVENTORY_AGENTS_MAX = 100_000;
@@ -41,15 +39,4 @@ export interface AgentInventory {
   }[];
   /** Tasks that have succeeded, and whose last update the framework has not acknowledged. */
   readonly finished?: AgentInventory["tasks"];
-}
-
-export function pack<Message>(type: MessageType<Message>, message: Message): string {
-  return Buffer.from(encodeProtobuf(type, message)).toString("base64");
-}
-
-/** @throws Error if the message is invalid */
-export function unpack<Message>(type: MessageType<Message>, text: string): Message {
-  const decoded = decodeProtobuf(type, Buffer.from(text, "base64"));
-  if (!decoded.ok) throw new Error(`invalid inventory: ${decoded.error}`);
-  return decoded.value;
 }

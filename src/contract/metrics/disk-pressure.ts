@@ -9,12 +9,9 @@ import {
   DISK_RECOVERY_FACTOR,
 } from "../limits.ts";
 import { type DiskSpace, measureDisk } from "./disk-space.ts";
+import type { DiskPressure, DiskStatus } from "./disk-status.ts";
 
-export type DiskPressure = "none" | "low" | "full";
-
-export interface DiskStatus extends DiskSpace {
-  readonly pressure: DiskPressure;
-}
+export type { DiskPressure, DiskStatus };
 
 /** Anything unknown counts as none. */
 export function parseDiskPressure(value: unknown): DiskPressure {

@@ -1,13 +1,8 @@
 // Measures a file system. It is out of room when either its space or its inodes are used up.
 import { statfs } from "node:fs/promises";
+import type { DiskSpace } from "./disk-status.ts";
 
-export interface DiskSpace {
-  readonly sizeBytes: number;
-  /** Available to unprivileged processes. */
-  readonly freeBytes: number;
-  /** Omitted if the file system does not limit the number of files, as Btrfs does not. */
-  readonly inodes?: { readonly total: number; readonly free: number };
-}
+export type { DiskSpace };
 
 export async function measureDisk(directory: string): Promise<DiskSpace> {
   const { blocks, bavail, bsize, files, ffree } = await statfs(directory);

@@ -2,7 +2,8 @@
 // restore it hears nothing from an agent until it has adopted what that agent holds. This happens once per agent:
 // whatever the core does not know later is a real stray.
 
-import { type Inventory, type InventoryRequest, unpack } from "../../contract/calls/inventory.ts";
+import type { Inventory, InventoryRequest } from "../../contract/calls/inventory.ts";
+import { unpack } from "../../contract/calls/packed-messages.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskStatus } from "../../contract/types.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";

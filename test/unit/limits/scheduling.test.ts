@@ -1,5 +1,6 @@
 // The limits on extended tasks and on the images that an offer rules out.
 import { expect, test } from "vitest";
+import { badRequest } from "../../../src/api/http/reply.ts";
 import { readJson } from "../../../src/api/routes/fields.ts";
 import { ROUTES } from "../../../src/api/routes/index.ts";
 import { extendTasks } from "../../../src/api/scheduler/extend-tasks.ts";
@@ -14,11 +15,9 @@ test("a request for more than EXTENDED_TASKS_MAX tasks is refused before its aut
   const extend = (length: number) => {
     const taskIds = Array.from({ length }, (_, at) => `t${at}`);
     const body = JSON.stringify({ frameworkId: "f", taskIds, timeLimitSeconds: 60 });
-    return extendTasks(
-      context as never,
-      { parse: () => readJson(ROUTES["PUT /tepui/v1/task-time-limits"], body) } as never,
-      {} as never,
-    );
+    const parsed = readJson(ROUTES["PUT /tepui/v1/task-time-limits"], body);
+    const parse = () => (parsed.ok ? parsed : { ok: false, error: badRequest(parsed.error) });
+    return extendTasks(context as never, { parse } as never, {} as never);
   };
   expect(await extend(EXTENDED_TASKS_MAX)).toMatchObject({ status: 403 });
   expect(await extend(EXTENDED_TASKS_MAX + 1)).toMatchObject({ status: 400 });

@@ -1,7 +1,8 @@
 // /tepui/v1/inventory: a framework's tasks and persistent volumes. Tasks include their environment, so the client needs
 // the same permission as for the framework's store.
 
-import { type AgentInventory, type Inventory, pack } from "../../../contract/calls/inventory.ts";
+import type { AgentInventory, Inventory } from "../../../contract/calls/inventory.ts";
+import { pack } from "../../../contract/calls/packed-messages.ts";
 import { taskInfoOf } from "../../../contract/codec/encoded.ts";
 import { messageTypes } from "../../../contract/message-types.ts";
 import { withoutSecrets } from "../../../contract/redact-secrets.ts";

@@ -2,6 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { ReachabilityReport } from "../../../contract/calls/reachability.ts";
 import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
 import { checkValidity } from "../../../host/doctor/certificates.ts";
 import { checkProcesses, type ProcessReport } from "../../../host/doctor/cluster.ts";
@@ -16,7 +17,7 @@ import {
   type ListedProblem,
 } from "../../../host/doctor/problems.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
-import { PROBED_AGENTS_MAX, type ReachabilityReport } from "../../../http/reachability.ts";
+import { PROBED_AGENTS_MAX } from "../../../http/reachability.ts";
 import { agentName } from "../../../kernel/agents/name.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";

@@ -15,9 +15,7 @@ const VALIDATED = Object.entries(ROUTES).filter(
 
 test.each(VALIDATED)("%s refuses a body that is no JSON object", (_name, route) => {
   for (const text of ["{", "[]", "null", "1"])
-    expect(readJson(route as object, text)).toMatchObject({
-      error: { status: 400, body: "The body must be a JSON object" },
-    });
+    expect(readJson(route as object, text)).toEqual({ ok: false, error: "The body must be a JSON object" });
 });
 
 const TASK = { frameworkId: "f", taskId: "t" };

@@ -1,7 +1,7 @@
 // Validates a body as the handler of its route does.
 import { readJson } from "../../../../src/api/routes/fields.ts";
 import { type ParsedBody, ROUTES, type RouteName } from "../../../../src/api/routes/index.ts";
-import { err, type Result } from "../../../../src/kernel/result.ts";
+import type { Result } from "../../../../src/kernel/result.ts";
 
 /** @param next the handler's further check */
 export function parseBody<Name extends RouteName, Value = ParsedBody<Name>>(
@@ -10,5 +10,5 @@ export function parseBody<Name extends RouteName, Value = ParsedBody<Name>>(
   next?: (body: ParsedBody<Name>) => Result<Value, string>,
 ): Result<Value | ParsedBody<Name>, string> {
   const parsed = readJson<ParsedBody<Name>>(ROUTES[name] as object, JSON.stringify(body));
-  return parsed.ok ? (next?.(parsed.value) ?? parsed) : err(String(parsed.error.body));
+  return parsed.ok ? (next?.(parsed.value) ?? parsed) : parsed;
 }

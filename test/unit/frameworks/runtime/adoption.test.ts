@@ -1,6 +1,7 @@
 // What a core hears from the agents after a restore.
 import { expect, test } from "vitest";
-import { type Inventory, pack } from "../../../../src/contract/calls/inventory.ts";
+import type { Inventory } from "../../../../src/contract/calls/inventory.ts";
+import { pack } from "../../../../src/contract/calls/packed-messages.ts";
 import { messageTypes } from "../../../../src/contract/message-types.ts";
 import type { TaskState } from "../../../../src/contract/types.ts";
 import { Adoption } from "../../../../src/frameworks/runtime/adoption.ts";
