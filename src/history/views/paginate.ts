@@ -20,7 +20,7 @@ export interface Page<Row> {
 }
 
 export type Cell = string | number | boolean | null;
-export type AnyRow = Readonly<Record<string, Cell | object>>;
+export type AnyRow = Readonly<Record<string, Cell | object | undefined>>;
 
 /** Reads fields directly from items, so that full rows are built only for the returned page. */
 export interface RowAccessors<Item, Row> {

@@ -66,7 +66,11 @@ export function SecretsPage() {
   const isMember = useIsMember();
   const isAllowedEverywhere = useIsAllowed([["change", "service", "/"]], !isMember) === true;
   const choices = useNamespaceChoices(isAllowedEverywhere, ["developer", "admin"]);
-  const { data, error } = usePolled<{ secrets: readonly Secret[] }>(PATH, REFRESH_MS);
+  const { data, error } = usePolled(
+    PATH,
+    () => proxyRequest<{ secrets: readonly Secret[] }>(PATH),
+    REFRESH_MS,
+  );
   const history = useHistoryQuery<{ secrets: readonly SecretHistory[] }>("secrets", {}, true).data;
   const byName = new Map(history?.secrets.map((each) => [each.name, each]));
   const secrets = data?.secrets.map((each) => ({ ...byName.get(each.name), usedBy: [], ...each }));

@@ -4,25 +4,15 @@ import { Action } from "../actions/action.tsx";
 import { useChange } from "../api/change.ts";
 import { useIsAllowed } from "../api/identity.ts";
 import { usePolled } from "../api/polled.ts";
-import { proxyRequest } from "../api/proxy.ts";
+import { callLeader, type Output } from "../api/routes.ts";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { type Column, LocalTable } from "../components/table.tsx";
 import { formatDateTime, formatDuration, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { NamespaceField, useNamespaceChoices } from "./namespace-field.tsx";
 
-type Token = {
-  readonly id: string;
-  readonly principal: string;
-  readonly role: string | null;
-  readonly namespace?: string;
-  readonly memberRole?: string;
-  readonly createdBy?: string;
-  readonly createdAt: number;
-  readonly expiresInMs: number | null;
-};
+type Token = Readonly<Output<"GET /tepui/v1/tokens">["tokens"][number]>;
 
-const PATH = "leader/tepui/v1/tokens";
 const REFRESH_MS = 10_000;
 const SECONDS_PER_DAY = 86_400;
 /** The first is the default. */
@@ -62,7 +52,12 @@ export function TokensPage() {
   const isAllowedEverywhere = useIsAllowed([["create", "token"]]);
   const choices = useNamespaceChoices(isAllowedEverywhere === true, ["admin"]);
   const isAllowed = isAllowedEverywhere === true || choices.length > 0;
-  const { data, error } = usePolled<{ tokens: readonly Token[] }>(PATH, REFRESH_MS, isAllowed);
+  const { data, error } = usePolled(
+    "tokens",
+    () => callLeader("GET /tepui/v1/tokens"),
+    REFRESH_MS,
+    isAllowed,
+  );
   if (isAllowedEverywhere === undefined) return <Loading error={null} />;
   const rows = (isAllowed ? data?.tokens : [])
     ?.filter((token) => namespace === "" || token.namespace === namespace)
@@ -88,7 +83,7 @@ export function TokensPage() {
 
 function RevokeToken({ token: { id, principal } }: { readonly token: Token }) {
   const run = async (): Promise<string> => {
-    await proxyRequest(`${PATH}?${new URLSearchParams({ id })}`, "DELETE");
+    await callLeader("DELETE /tepui/v1/tokens", { query: { id } });
     return "Revoked.";
   };
   // The list has only the tokens that the user may revoke.
@@ -110,11 +105,13 @@ function RevokeToken({ token: { id, principal } }: { readonly token: Token }) {
 
 function createToken(form: HTMLFormElement, namespace: string) {
   const { principal, role, days } = Object.fromEntries(new FormData(form));
-  return proxyRequest<{ principal: string; token: string }>(PATH, "POST", {
-    principal: String(principal).trim(),
-    role,
-    namespace: namespace || null,
-    seconds: days === "" ? null : Number(days) * SECONDS_PER_DAY,
+  return callLeader("POST /tepui/v1/tokens", {
+    body: {
+      principal: String(principal).trim(),
+      role: String(role),
+      namespace: namespace || null,
+      seconds: days === "" ? null : Number(days) * SECONDS_PER_DAY,
+    },
   });
 }
 

@@ -1,8 +1,8 @@
 // Operator actions on agents and frameworks.
 
 import { useState } from "react";
-import { DRAINS_PATH } from "../../../src/kernel/agents/drain-run.ts";
-import { operatorCall, proxyRequest } from "../api/proxy.ts";
+import { operatorCall } from "../api/proxy.ts";
+import { callLeader } from "../api/routes.ts";
 import { formatCount } from "../format.ts";
 import { Action } from "./action.tsx";
 import { DrainedServices } from "./drained-services.tsx";
@@ -30,9 +30,8 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
   const { stopsBatch, ...consent } = choices;
   const request = { agent: id, ...consent };
   const drain = async (): Promise<string> => {
-    await proxyRequest(`leader${DRAINS_PATH}`, "POST", {
-      ...request,
-      ...(stopsBatch && { waitSeconds: 0 }),
+    await callLeader("POST /tepui/v1/drains", {
+      body: { ...request, ...(stopsBatch && { waitSeconds: 0 }) },
     });
     return `Draining ${host}. The drain continues if you close this page.`;
   };

@@ -1,9 +1,9 @@
 // The step of an agent's drain, and what it waits for.
 
 import { useQuery } from "@tanstack/react-query";
-import { DRAINS_PATH, type DrainStatus, namesOf, waitText } from "../../../src/kernel/agents/drain-run.ts";
+import { namesOf, waitText } from "../../../src/kernel/agents/drain-run.ts";
 import { shownName } from "../../../src/kernel/agents/name.ts";
-import { proxyRequest } from "../api/proxy.ts";
+import { callLeader } from "../api/routes.ts";
 
 const REFRESH_MS = 2_000;
 
@@ -17,10 +17,7 @@ export function DrainProgress({
 }) {
   const { data } = useQuery({
     queryKey: ["drain", id, isDeactivated],
-    queryFn: () =>
-      proxyRequest<{ drains: readonly DrainStatus[] }>(
-        `leader${DRAINS_PATH}?agent=${encodeURIComponent(id)}`,
-      ),
+    queryFn: () => callLeader("GET /tepui/v1/drains", { query: { agent: id } }),
     refetchInterval: ({ state }) =>
       isDeactivated && state.data?.drains[0]?.step !== "drained" ? REFRESH_MS : false,
     retry: false,

@@ -3,21 +3,19 @@
 import { useQuery } from "@tanstack/react-query";
 import { BELOW_MINIMUM } from "../../../src/contract/drains/terms.ts";
 import type { DrainPreview } from "../../../src/kernel/agents/drain-plan.ts";
-import {
-  DRAINS_PATH,
-  type DrainRequestBody,
-  namesOf,
-  waitText,
-} from "../../../src/kernel/agents/drain-run.ts";
+import { type DrainRequestBody, namesOf, waitText } from "../../../src/kernel/agents/drain-run.ts";
 import { shownName } from "../../../src/kernel/agents/name.ts";
-import { errorMessage, proxyRequest } from "../api/proxy.ts";
+import { errorMessage } from "../api/proxy.ts";
+import { callLeader } from "../api/routes.ts";
 
 const RECHECK_MS = 2_000;
 
 export function DrainedVolumes({ request }: { readonly request: DrainRequestBody }) {
   const { data, error } = useQuery({
     queryKey: ["drained-volumes", request],
-    queryFn: () => proxyRequest<DrainPreview>(`leader${DRAINS_PATH}`, "POST", { ...request, dryRun: true }),
+    // The route responds to a dry run with a preview.
+    queryFn: () =>
+      callLeader("POST /tepui/v1/drains", { body: { ...request, dryRun: true } }) as Promise<DrainPreview>,
     refetchInterval: ({ state }) => (state.data?.waitsFor === undefined ? false : RECHECK_MS),
     gcTime: 0,
     retry: false,

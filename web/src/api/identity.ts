@@ -1,16 +1,12 @@
 // Who the user is, and what a member of namespaces may do.
 import { useQuery } from "@tanstack/react-query";
-import { RECORDING_CHALLENGE, type Recording, type WebUiContext } from "../../../src/contract/auth/web-ui.ts";
+import { RECORDING_CHALLENGE, type Recording } from "../../../src/contract/auth/web-ui.ts";
 import { isRecording } from "../recording.ts";
 import { apiFetch, currentCredential } from "./credential.ts";
-import { HttpError, proxyRequest } from "./proxy.ts";
+import { HttpError } from "./proxy.ts";
+import { callLeader, type Output } from "./routes.ts";
 
-export interface Identity extends WebUiContext {
-  readonly name: string | null;
-  readonly role: string | null;
-  readonly recording?: Recording;
-  readonly memberships?: readonly { readonly namespace: string; readonly role: string }[];
-}
+export type Identity = Output<"GET /tepui/v1/whoami"> & { readonly recording?: Recording };
 
 /** Each permission is a list of arguments of `tepui can-i`, such as `["kill", "task", "web"]`. */
 export type Permissions = readonly (readonly string[])[];
@@ -63,11 +59,7 @@ export function useIsAllowed(permissions: Permissions, enabled = true): boolean 
 /** Returns why a permission is denied, or null. If the check itself fails, the user may try: the server decides anyway. */
 export async function findDenial(permissions: Permissions): Promise<string | null> {
   for (const words of permissions) {
-    const verdict = await proxyRequest<{ isAllowed: boolean; reason: string }>(
-      "leader/tepui/v1/can-i",
-      "POST",
-      { words },
-    ).catch(() => null);
+    const verdict = await callLeader("POST /tepui/v1/can-i", { body: { words } }).catch(() => null);
     if (verdict?.isAllowed === false) return verdict.reason;
   }
   return null;

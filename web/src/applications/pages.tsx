@@ -1,14 +1,13 @@
 // The list of applications, and an application's page with its releases.
 import { namespaceNameOf } from "../../../src/access/namespaces.ts";
 import type { ApplicationView, ReleaseView } from "../../../src/contract/calls/releases.ts";
-import { usePolled } from "../api/polled.ts";
 import { HttpError } from "../api/proxy.ts";
 import { Loading, StateLabel } from "../components/status.tsx";
 import { type Column, LocalTable } from "../components/table.tsx";
 import { formatDateTime, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { RemoveApplication, RollBackApplication } from "./actions.tsx";
-import { applicationPath, REFRESH_MS } from "./api.ts";
+import { applicationPath, usePolledPath } from "./api.ts";
 import { ApplicationLink, PartLink } from "./links.tsx";
 
 type Row = ReleaseView & { readonly isCurrent: boolean };
@@ -82,10 +81,9 @@ function rowsOf({ current, releases }: ApplicationView): readonly TableRow[] {
 
 export function ApplicationsPage() {
   const { namespace } = useUiLocation();
-  const info = usePolled<{ readonly supportsReleases?: boolean }>("services/v2/info", REFRESH_MS).data;
-  const { data, error } = usePolled<{ readonly applications: readonly ApplicationView[] }>(
+  const info = usePolledPath<{ readonly supportsReleases?: boolean }>("services/v2/info").data;
+  const { data, error } = usePolledPath<{ readonly applications: readonly ApplicationView[] }>(
     applicationPath(""),
-    REFRESH_MS,
   );
   if (info !== undefined && info.supportsReleases !== true)
     return (
@@ -119,7 +117,7 @@ export function ApplicationsPage() {
 
 export function ApplicationPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error } = usePolled<ApplicationView>(applicationPath(id), REFRESH_MS);
+  const { data, error } = usePolledPath<ApplicationView>(applicationPath(id));
   // A query keeps its last data after an error, also once the application has been removed.
   if (data === undefined || (error instanceof HttpError && error.status === 404))
     return (

@@ -2,15 +2,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { apiFetch } from "../api/credential.ts";
 import { proxyUrl } from "../api/proxy.ts";
+import { readMaster } from "../api/routes.ts";
 import type { MasterStatus, MasterStatuses } from "./masters.ts";
 
 const TIMEOUT_MS = 3_000;
-
-async function fetchOwnStatus(): Promise<MasterStatus> {
-  const response = await apiFetch("/tepui/v1/status");
-  if (!response.ok) throw new Error(await response.text());
-  return (await response.json()) as MasterStatus;
-}
 
 async function fetchPeerStatus(id: string, hasLeader: boolean): Promise<MasterStatuses["byId"][string]> {
   try {
@@ -25,7 +20,7 @@ async function fetchPeerStatus(id: string, hasLeader: boolean): Promise<MasterSt
 }
 
 async function fetchStatuses(): Promise<MasterStatuses> {
-  const own = await fetchOwnStatus();
+  const own = await readMaster(null, "ANY /tepui/v1/status");
   const entries = own.members.map(async ({ id }) => [
     id,
     id === own.self ? own : await fetchPeerStatus(id, own.leader !== null),

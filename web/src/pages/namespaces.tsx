@@ -1,13 +1,13 @@
 // The namespaces page: each namespace's quota, limits, usage, members and workload policy.
 
 import type { FormEvent } from "react";
-import { formatMember } from "../../../src/access/namespaces.ts";
+import { formatMember, type MemberRole } from "../../../src/access/namespaces.ts";
 import type { NamespaceInfo } from "../../../src/contract/namespace-listing.ts";
 import { Action } from "../actions/action.tsx";
 import { useChange } from "../api/change.ts";
 import { useIdentity } from "../api/identity.ts";
 import { usePolled } from "../api/polled.ts";
-import { proxyRequest } from "../api/proxy.ts";
+import { callLeader } from "../api/routes.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
@@ -18,14 +18,13 @@ import { NamespaceLimits, NamespaceQuota } from "./namespace-limits.tsx";
 
 type Rule = boolean | string | readonly string[];
 
-const PATH = "leader/tepui/v1/namespaces";
 const REFRESH_MS = 5_000;
 /** Each chart is a query to agents. With more namespaces, only the selected one has a chart. */
 const CHARTS_MAX = 4;
 
 export function NamespacesPage() {
   const { at, namespace: selected } = useUiLocation();
-  const { data, error } = usePolled<{ namespaces: readonly NamespaceInfo[] }>(PATH, REFRESH_MS);
+  const { data, error } = usePolled("namespaces", () => callLeader("GET /tepui/v1/namespaces"), REFRESH_MS);
   return (
     <section>
       <h1>Namespaces</h1>
@@ -108,10 +107,6 @@ function formatRule(value: Rule): string {
   return typeof value === "string" ? value : value.join(", ") || "none";
 }
 
-function memberPath(namespace: string, member: string): string {
-  return `${PATH}/${namespace}/members/${encodeURIComponent(member)}`;
-}
-
 interface RemoveMemberProps {
   readonly namespace: string;
   readonly member: NamespaceInfo["members"][number];
@@ -120,7 +115,9 @@ interface RemoveMemberProps {
 function RemoveMember({ namespace, member }: RemoveMemberProps) {
   const name = member.principal ?? formatMember(member);
   const remove = async (): Promise<string> => {
-    await proxyRequest(memberPath(namespace, formatMember(member)), "DELETE");
+    await callLeader("DELETE /tepui/v1/namespaces/{name}/members/{member+}", {
+      params: { name: namespace, member: formatMember(member) },
+    });
     return `Removed ${name}.`;
   };
   return (
@@ -149,7 +146,10 @@ function Members({ namespace: { name, members = [], yourRole } }: { readonly nam
     !isRecording() && (yourRole === "admin" || clusterRole === "admin" || clusterRole === null);
   const change = useChange(async (form: HTMLFormElement) => {
     const { member, role } = Object.fromEntries(new FormData(form));
-    await proxyRequest(memberPath(name, String(member).trim()), "PUT", { role });
+    await callLeader("PUT /tepui/v1/namespaces/{name}/members/{member+}", {
+      params: { name, member: String(member).trim() },
+      body: { role: role as MemberRole },
+    });
     form.reset();
   });
   const add = (event: FormEvent<HTMLFormElement>): void => {

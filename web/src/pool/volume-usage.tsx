@@ -1,20 +1,12 @@
 // The used space of a volume. Only the leader knows it, so the past and a recording have none.
 import { useQuery } from "@tanstack/react-query";
-import { describeUsage, type VolumeUsage } from "../../../src/kernel/volumes/usage.ts";
-import { proxyRequest } from "../api/proxy.ts";
+import { describeUsage } from "../../../src/kernel/volumes/usage.ts";
+import { callLeader } from "../api/routes.ts";
 import { formatMemory } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { isRecording } from "../recording.ts";
 
 const REFRESH_MS = 10_000;
-
-interface Listing {
-  readonly volumes: readonly {
-    readonly name: string;
-    readonly owner: string;
-    readonly usage?: VolumeUsage;
-  }[];
-}
 
 export function UsedSpace({ id }: { readonly id: string }) {
   const enabled = useUiLocation().at === "" && !isRecording();
@@ -30,6 +22,6 @@ export function UsedSpace({ id }: { readonly id: string }) {
 
 /** By the volume's id. */
 async function fetchUsage() {
-  const { volumes } = await proxyRequest<Listing>("leader/tepui/v1/volumes");
+  const { volumes } = await callLeader("GET /tepui/v1/volumes");
   return new Map(volumes.map(({ name, owner, usage }) => [`${name} ${owner}`, usage]));
 }

@@ -1,8 +1,8 @@
 // Queries the CPU, memory and GPU hours. They grow with time and not only with commits, so they are polled.
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import type { AccountingReport, Grouping } from "../../../src/contract/usage/accounting.ts";
-import { apiFetch } from "../api/credential.ts";
 import { HttpError } from "../api/proxy.ts";
+import { readMaster } from "../api/routes.ts";
 import { useUiLocation } from "../navigation.ts";
 import { wallTimeOf } from "../wall-time.ts";
 import { resolveTime } from "./use-usage.ts";
@@ -25,14 +25,8 @@ export function useAccounting(
         untilMs === null
           ? { since: `${days}d` }
           : { since: String(untilMs - days * DAY_MS), until: String(untilMs) };
-      const response = await apiFetch(
-        `/tepui/v1/accounting?${new URLSearchParams({ ...period, by, namespace })}`,
-        {
-          signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
-        },
-      );
-      if (!response.ok) throw new HttpError(response.status, await response.text());
-      return await response.json();
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+      return await readMaster(deadline, "GET /tepui/v1/accounting", { query: { ...period, by, namespace } });
     },
     placeholderData: keepPreviousData,
     refetchInterval: POLL_MS,

@@ -1,10 +1,10 @@
 // Queries the usage history. It is polled, because samples are not in the log and so have nothing to do with commits.
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
-import { mapMetrics, type UsageMetrics } from "../../../src/contract/usage/frames.ts";
-import { apiFetch } from "../api/credential.ts";
+import { mapMetrics } from "../../../src/contract/usage/frames.ts";
 import { fetchView } from "../api/history.ts";
 import { HttpError } from "../api/proxy.ts";
 import { sleep } from "../api/refetch-limiter.ts";
+import { type Output, readMaster } from "../api/routes.ts";
 import { useUiLocation } from "../navigation.ts";
 import { wallTimeOf } from "../wall-time.ts";
 
@@ -13,26 +13,8 @@ export type UsageScope = Readonly<
   Partial<Record<"namespace" | "service" | "job" | "agent" | "agents" | "framework" | "task", string>>
 >;
 
-type Metrics<Value> = Readonly<UsageMetrics<Value>>;
-
-export interface Consumer extends Metrics<number> {
-  readonly kind: "service" | "job" | "container" | "framework";
-  readonly name: string;
-  readonly frameworkId: string;
-  readonly namespace: string;
-  readonly user: string | null;
-}
-
-export interface Usage {
-  readonly fromMs: number;
-  readonly stepMs: number;
-  readonly series: Metrics<readonly number[]>;
-  readonly consumers: readonly Consumer[];
-  readonly workloads: number;
-  readonly missingAgents: { readonly notResponding: number };
-  /** The latest sample of each of `agents`. */
-  readonly byAgent?: Readonly<Record<string, Metrics<number>>>;
-}
+export type Usage = Output<"GET /tepui/v1/usage">;
+export type Consumer = Usage["consumers"][number];
 
 /** The agents' sampling interval. */
 const STEP_MS = 10_000;
@@ -79,12 +61,9 @@ async function fetchUsage(
   signal: AbortSignal,
 ): Promise<Usage> {
   const at = await resolveTime(end, signal);
-  const search = new URLSearchParams(Object.entries({ ...params, at }).filter(([, value]) => value !== ""));
-  const response = await apiFetch(`/tepui/v1/usage?${search}`, {
-    signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
-  });
-  if (!response.ok) throw new HttpError(response.status, await response.text());
-  return trimStart((await response.json()) as Usage);
+  const query = Object.fromEntries(Object.entries({ ...params, at }).filter(([, value]) => value !== ""));
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+  return trimStart(await readMaster(deadline, "GET /tepui/v1/usage", { query }));
 }
 
 /**
