@@ -305,6 +305,10 @@ function storageContent(event: EventFor<"timeline", "storage">, state: ClusterSt
       return event.isNearlyFull
         ? { ...volumeContent(event.name, "nearly full"), severity: "warning" }
         : volumeContent(event.name, "no longer nearly full");
+    case "VolumeResized":
+      return volumeContent(event.name, `resized to ${event.sizeMb} MB`);
+    case "VolumeMoveStarted":
+      return volumeContent(event.name, "move started");
     case "VolumeRemoved":
       return volumeContent(event.name, "removed");
   }
