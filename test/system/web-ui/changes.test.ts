@@ -98,7 +98,7 @@ describe.concurrent("changes", () => {
   errand("a change whose response is lost is reported as unknown, and blames nobody", async (site) => {
     const page = await openAsAdmin(site, "ada", "secrets");
     await page.getByRole("textbox", { name: "Name" }).fill("lost");
-    await page.getByLabel("Value").fill("sesame");
+    await page.getByRole("textbox", { name: "Value" }).fill("sesame");
     await loseResponse(page, "PUT", /secrets/);
     await press(page, "Set secret");
     await see(page, UNKNOWN);
@@ -149,7 +149,7 @@ describe.concurrent("changes", () => {
     async (site) => {
       await site.as("kim", "printf old | tepui secret set api-key");
       const from = new Date().toISOString();
-      await site.as("kim", "printf new | tepui secret set api-key");
+      await site.as("kim", "printf new | tepui secret set api-key; tepui volume resize shop/data 300M");
       await site.client.run("docker run -d --name till -v receipts:/data busybox true");
       await site.member("cy", "shop", "viewer");
       const page = await site.open("kim", `compare?from=${from}`);
@@ -157,6 +157,7 @@ describe.concurrent("changes", () => {
         on.getByRole("article", { name }).getByRole("listitem").filter({ hasText }).waitFor();
       await change("Secrets", /shop\/api-key.*version \d+ → version \d+.*changed by shop:kim/);
       await change("Volumes", /shop\/receipts.*added/);
+      await change("Volumes", /shop\/data.*→ 300 MB.*resized to 300 MB by shop:kim/);
       await change("Docker containers", /shop\/till.*added busybox.*by shop:kim/);
       await change("Namespaces", /shop.*shop:cy/s);
       expect(await page.getByRole("article", { name: "Tokens" }).count()).toBe(0);
