@@ -34,6 +34,16 @@ it("finds a line below an earlier match, and a last line without a newline", asy
     expect(await follower.find(term, null, () => true), term).not.toBeNull();
 });
 
+it("keeps the top of the window when it pages back through short lines", async () => {
+  serve(Buffer.from(Array.from({ length: 100_000 }, (_, i) => `${i}\n`).join("")));
+  const follower = new FileFollower("a", "/sandbox/numbers", false);
+  const lines = () => follower.getSnapshot().window?.blocks.flatMap((block) => block.lines) ?? [];
+  await follower.loadEnd();
+  const [top] = lines();
+  await follower.loadPrevious();
+  expect(lines().indexOf(top ?? "")).toBeGreaterThan(0);
+});
+
 it("shows all retained lines and none of the hole before them", async () => {
   const lines = Array.from({ length: 1_000 }, (_, i) => `line ${i}`.padEnd(99, "."));
   const fetch = serve(Buffer.concat([Buffer.alloc(5_000_000), Buffer.from(`${lines.join("\n")}\n`)]));

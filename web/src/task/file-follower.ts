@@ -23,8 +23,10 @@ export interface FileSnapshot {
 }
 
 const NEWLINE = 0x0a;
-/** The read size when scrolling. */
+/** The largest read when scrolling. */
 const CHUNK_BYTES = 64 * 1024;
+/** A page with more lines than the window has would evict those in view. */
+const PAGE_LINES = 1_000;
 /** The read size when following or searching. Agents return no more per call. */
 const READ_BYTES_MAX = 1024 * 1024;
 /** Poll intervals while the task runs and after it has exited. */
@@ -72,18 +74,18 @@ export class FileFollower {
     return this.#enqueue(async () => {
       const { window } = this.#snapshot;
       if (window === null || window.start <= this.#firstOffset) return;
-      const { size, bytes, from } = await this.#readRetained(window.start - CHUNK_BYTES, window.start);
+      const { size, bytes, from } = await this.#readRetained(window.start - pageBytes(window), window.start);
       if (window.start > this.#firstOffset && bytes.length > 0)
         this.#setWindow(prepend(window, bytes, from), size);
     });
   }
 
   /** Loads the data after the window. */
-  loadNext(bytesMax = CHUNK_BYTES): Promise<void> {
+  loadNext(bytesMax?: number): Promise<void> {
     return this.#enqueue(async () => {
       const { window } = this.#snapshot;
       if (window === null) return await this.#readEnd();
-      const { size, bytes } = await this.#read(window.end, bytesMax);
+      const { size, bytes } = await this.#read(window.end, bytesMax ?? pageBytes(window));
       // The file was truncated or rotated, or grows faster than it can be read.
       const isBehind = this.isFollowing && size > window.end + bytes.length;
       if (size < window.end || isBehind || this.#discardedBytes(bytes) > 0) await this.#readEnd();
@@ -187,4 +189,9 @@ export class FileFollower {
     this.#snapshot = snapshot;
     for (const listener of this.#listeners) listener();
   }
+}
+
+function pageBytes({ start, end, blocks }: FileWindow): number {
+  const lines = blocks.reduce((sum, block) => sum + block.lines.length, 0);
+  return lines === 0 ? CHUNK_BYTES : Math.min(CHUNK_BYTES, Math.ceil(((end - start) / lines) * PAGE_LINES));
 }

@@ -18,6 +18,8 @@ export function useFileScroll(file: FileFollower, { window: lines, isEnd }: File
   /** The topmost visible line and its offset in the container. */
   const anchor = useRef<{ readonly lineId: string; readonly top: number } | null>(null);
   const latestSearch = useRef(0);
+  /** A search moves the window before the view scrolls to its match. Paging in between would evict the match. */
+  const isSearching = useRef(false);
 
   const setFollowing = (isFollowing: boolean): void => {
     file.isFollowing = isFollowing;
@@ -25,7 +27,7 @@ export function useFileScroll(file: FileFollower, { window: lines, isEnd }: File
   };
   const onScroll = (): void => {
     const { current } = container;
-    if (current === null) return;
+    if (current === null || isSearching.current) return;
     anchor.current = findTopmostLine(current);
     const isAtBottom = current.scrollHeight - current.scrollTop - current.clientHeight < EDGE_PX;
     setFollowing(isAtBottom && isEnd);
@@ -38,6 +40,7 @@ export function useFileScroll(file: FileFollower, { window: lines, isEnd }: File
   };
   const clearSearch = useCallback((): void => {
     latestSearch.current++;
+    isSearching.current = false;
     setMatch(null);
     setSearchStatus("");
   }, []);
@@ -48,9 +51,11 @@ export function useFileScroll(file: FileFollower, { window: lines, isEnd }: File
     // Stops following, so that the match stays in view.
     setFollowing(false);
     setSearchStatus("Searching…");
+    isSearching.current = true;
     const position = await file.find(term, match, isActive);
     if (!isActive()) return;
     if (position !== null) setMatch({ ...position, term });
+    else isSearching.current = false;
     setSearchStatus(position !== null ? "" : match === null ? "No matches" : "No earlier matches");
   };
 
@@ -67,8 +72,10 @@ export function useFileScroll(file: FileFollower, { window: lines, isEnd }: File
     anchor.current = findTopmostLine(current);
   }, [lines, isAtEnd]);
   useLayoutEffect(() => {
-    if (match !== null && container.current !== null)
-      findLine(container.current, `${match.offset}:${match.line}`)?.scrollIntoView({ block: "center" });
+    if (match === null || container.current === null) return;
+    findLine(container.current, `${match.offset}:${match.line}`)?.scrollIntoView({ block: "center" });
+    anchor.current = findTopmostLine(container.current);
+    isSearching.current = false;
   }, [match]);
   return { container, match, searchStatus, isAtEnd, onScroll, jumpToEnd, clearSearch, search };
 }
