@@ -7,6 +7,7 @@ import { formatTimestamp } from "../format.ts";
 import { navigateTo, toUrl, useUiLocation } from "../navigation.ts";
 import { isRecording } from "../recording.ts";
 import { setTimeZone, TIME_ZONES, useTimeZone } from "../time-zone.ts";
+import { wallTimeOf } from "../wall-time.ts";
 import { Timeline, type TimelineProps, useTimeRange } from "./timeline.tsx";
 
 const MINUTE_MS = 60_000;
@@ -25,7 +26,7 @@ export function TimeSlider() {
   const range = useTimeRange(rangeMs);
   const { from, to } = range;
   const isLive = uiLocation.at === "";
-  const selected = Date.parse(uiLocation.at);
+  const selected = wallTimeOf(uiLocation.at) ?? Number.NaN;
   const position = Number.isNaN(selected) ? to : Math.max(from, Math.min(to, selected));
   const seek = (ms: number): void =>
     navigateTo({ ...uiLocation, at: ms >= to ? "" : new Date(ms).toISOString() }, { replace: true });
@@ -33,7 +34,7 @@ export function TimeSlider() {
     <footer className={isLive ? "time-slider" : "time-slider past"}>
       <PlaybackControls range={range} selected={selected} position={position} seek={seek} />
       <Timeline range={range} selected={selected} position={position} seek={seek} />
-      <output>{isLive ? <LiveIndicator /> : formatTimestamp(selected)}</output>
+      <output>{isLive ? <LiveIndicator /> : formatPoint(uiLocation.at)}</output>
       {/* Always rendered, so that the timeline keeps its width during a drag. */}
       <div className="time-actions">
         <CopyLink url={toUrl(isLive ? { ...uiLocation, at: new Date(to).toISOString() } : uiLocation)} />
@@ -55,6 +56,10 @@ export function TimeSlider() {
       <TimeZoneSelect />
     </footer>
   );
+}
+
+function formatPoint(at: string): string {
+  return /^\d{1,12}$/.test(at) ? `Entry ${at}` : formatTimestamp(wallTimeOf(at) ?? Number.NaN);
 }
 
 const NOT_LIVE = {
