@@ -11,6 +11,7 @@ import { definitionOfRun } from "../../frameworks/jobs/definitions/run-requests.
 import type { RunSpec } from "../../frameworks/jobs/definitions/types.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { exitFields } from "../../kernel/declarations/launch-failure.ts";
+import { fromStoredJob } from "../../migrations/frameworks/jobs/definitions/stored.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { changedFields } from "../timeline/service-marks.ts";
 
@@ -147,7 +148,7 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate, has
         (tasks.get(run.id) ?? []).map(([, task]) => task),
         hasTasks,
       ),
-      outdatedFields: job === undefined ? [] : outdatedFields(run, job.run),
+      outdatedFields: job === undefined ? [] : outdatedFields(run, fromStoredJob(job).run),
     })),
   };
 }

@@ -1,7 +1,9 @@
 // The web UI says what the cluster has recorded: in Chromium, as a namespace's developer on a secured cluster with three masters.
 // Guards: nothing.
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, type TestContext, test } from "vitest";
+import { STABLE_MS_MIN } from "../../../src/frameworks/services/core/limits.ts";
 import { HEADLESS_SHELL, launchBrowser, signIn } from "../../support/browser.ts";
 import { eventually } from "../../support/cluster.ts";
 import { credentialsOf, request, startTwoTeams, type TwoTeams, type User } from "../../support/two-teams.ts";
@@ -80,8 +82,15 @@ describe.concurrent("workloads", () => {
   });
 
   test("the first crash of a crash loop stays the first when an old instance is replaced", async (context) => {
-    await putService("db", { cmd: "test $DB = db1 || exit 3; sleep 600", env: { DB: "db1" } });
-    await untilDeployed("db");
+    await putService("db", {
+      cmd: "test $DB = db1 || exit 3; sleep 600",
+      env: { DB: "db1" },
+      maxLaunchDelaySeconds: 2,
+    });
+    const isProved = async () =>
+      (await send<{ versions: string[] }>("GET", "/v2/apps/hush/db/versions?healthy=true")).versions.length >
+      0;
+    await eventually("a healthy version", isProved, WAIT_MS);
     const { tasks } = await send<{ tasks: { id: string }[] }>("GET", "/v2/apps/hush/db/tasks");
     await send("PUT", "/v2/apps/hush/db", { env: { DB: "db2" } });
     const page = await open(context, servicePage("db"));
@@ -93,18 +102,8 @@ describe.concurrent("workloads", () => {
       .getByRole("row", { name: /running.*v1 \(earlier\)/ })
       .filter({ has: page.locator(`a:not([href*="${tasks[0]?.id}"])[href*="/tasks/"]`) })
       .waitFor();
-    const replacedAt = Date.now();
-    await eventually(
-      "another crash",
-      async () => {
-        const { app } = await send<{ app: { lastTaskFailure: { timestamp: string } } }>(
-          "GET",
-          "/v2/apps/hush/db",
-        );
-        return Date.parse(app.lastTaskFailure.timestamp) > replacedAt;
-      },
-      WAIT_MS,
-    );
+    // Only an instance that lasts for this long could be mistaken for a recovery.
+    await sleep(STABLE_MS_MIN + 5_000);
     await page.reload();
     await card.getByText("env.DB: db1 → db2").waitFor();
     expect(await firstCrash()).toBe(first);

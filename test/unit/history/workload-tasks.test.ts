@@ -157,6 +157,18 @@ test("counts the tasks of a large run, and lists its early failures before the t
   expect(ids({ run: "20260101000000abcde", index: "1" })).toEqual(["sweep_20260101000000abcde.1.1"]);
 });
 
+test("an active run is outdated only in the fields that the job has changed since", () => {
+  const { store, job } = setUp("jobs", []);
+  const run = { jobId: "big", cause: {} };
+  const work = { instances: 1, mem: 32, maxLaunchDelay: undefined };
+  store({
+    "job/big": { id: "big", dependencies: [], schedules: [], run: { ...work, maxLaunchDelay: 3_600 } },
+    "run/r1": { ...run, id: "r1", createdAt: 1, work: { ...work, mem: 99_000 } },
+    "run/r2": { ...run, id: "r2", createdAt: 2, work },
+  });
+  expect(job("big")?.history.map(({ outdatedFields }) => outdatedFields)).toEqual([[], ["mem"]]);
+});
+
 test("a stopped run does not count as failed", () => {
   const { store, job } = setUp("jobs", []);
   const run = { jobId: "once", work: { instances: 1 }, cause: {}, isSubmission: true };

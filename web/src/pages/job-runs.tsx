@@ -35,7 +35,7 @@ const TRIGGER_LABELS: Readonly<Record<string, string>> = {
 export function OutdatedRuns({ history }: { readonly history: readonly Run[] }) {
   const { page } = useUiLocation();
   const outdated = history.filter(({ outdatedFields }) => outdatedFields.length > 0);
-  const [first] = outdated;
+  const first = outdated.find(({ state }) => state !== "running") ?? outdated[0];
   if (first === undefined) return null;
   return (
     <p className="notice">
