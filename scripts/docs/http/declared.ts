@@ -35,7 +35,7 @@ export function documentedName(name: string): string {
   return name.replace("ANY ", "GET ").replaceAll("+}", "}");
 }
 
-export function splitComment(name: string, comment: string): Pick<OperationDoc, "summary" | "description"> {
+function splitComment(name: string, comment: string): Pick<OperationDoc, "summary" | "description"> {
   const [, summary, description] = /^(.+?)\.(?: (.+))?$/.exec(comment) ?? [];
   if (summary === undefined) throw new Error(`${name} needs a comment with its summary`);
   return { summary, ...(description && { description }) };

@@ -4,15 +4,6 @@ import type { AgentRef } from "../../kernel/agents/name.ts";
 import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
 
-export const BACKUP_PATHS = {
-  repository: "/tepui/v1/backup-repository",
-  prune: "/tepui/v1/backup-prune",
-  check: "/tepui/v1/backup-check",
-  backups: "/tepui/v1/volume-backups",
-  verifications: "/tepui/v1/volume-verifications",
-  restores: "/tepui/v1/volume-restores",
-} as const;
-
 /** The tag of the masters' own backups in the repository. */
 export const MASTER_BACKUP_TAG = "tepui-master";
 

@@ -105,9 +105,4 @@ export interface CloudOrders {
   readonly needsList: boolean;
 }
 
-export interface PoolSyncRequest extends CloudReport {
-  /** Unique to one process. A pool has one at a time. */
-  readonly runner: string;
-}
-
 export const CLOUD_ERROR_CHARACTERS_MAX = 500;

@@ -1,6 +1,6 @@
 // Reads what a cluster uses, so that `tepui upgrade check` can leave out the steps for everything else. Each list is
 // requested at most once, and only if a step needs it.
-import { BACKUP_PATHS, type BackupRepositoryInfo } from "../../../contract/backups/views.ts";
+import type { BackupRepositoryInfo } from "../../../contract/backups/views.ts";
 import { SERVICES_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import { clusterTarget, fetchAnyStatus } from "../../client/masters.ts";
 import { createServicesClient, NotFoundError } from "../../client/services.ts";
@@ -93,7 +93,7 @@ export function surveyCluster(flags: OperatorFlags): Survey {
     frameworks,
     tokens: list(fromLeader, "/tepui/v1/tokens", "tokens"),
     repository: once(
-      async () => (await fromLeader<BackupRepositoryInfo>(BACKUP_PATHS.repository))?.location ?? null,
+      async () => (await fromLeader<BackupRepositoryInfo>("/tepui/v1/backup-repository"))?.location ?? null,
     ),
     hasScheduledBackups: async () => (await fetchAnyStatus(flags.master)).backup != null,
     fromLeader,

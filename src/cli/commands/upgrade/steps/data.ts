@@ -1,5 +1,5 @@
 // The upgrade steps that concern deletions, drains and backups.
-import { BACKUP_PATHS, type BackupRepositoryInfo } from "../../../../contract/backups/views.ts";
+import type { BackupRepositoryInfo } from "../../../../contract/backups/views.ts";
 import type { ReleaseStep } from "../survey.ts";
 
 export const DATA_STEPS: readonly ReleaseStep[] = [
@@ -27,7 +27,7 @@ export const DATA_STEPS: readonly ReleaseStep[] = [
     when: "after",
     text: "The backup repository gets no backups of the masters, which will be listed as a problem. After the finalization, set it again with tepui volume repository: on S3 it then gets them, unless you pass --no-include-masters.",
     async find({ fromLeader }) {
-      const info = await fromLeader<BackupRepositoryInfo>(BACKUP_PATHS.repository);
+      const info = await fromLeader<BackupRepositoryInfo>("/tepui/v1/backup-repository");
       return info?.location != null && !info.hasMasters && !info.exemptsMasters;
     },
   },
