@@ -1,12 +1,8 @@
 // The tasks and volumes that a framework reads after a restore.
 import { expect, test } from "vitest";
 import { getInventory } from "../../../../src/api/endpoints/tepui/inventory.ts";
-<<<<<<< HEAD
-import { type Inventory, unpack } from "../../../../src/contract/calls/inventory.ts";
-=======
-import { INVENTORY_PATH, type Inventory } from "../../../../src/contract/calls/inventory.ts";
+import type { Inventory } from "../../../../src/contract/calls/inventory.ts";
 import { unpack } from "../../../../src/contract/calls/packed-messages.ts";
->>>>>>> 92c24e6df (Keep Node out of the types that the routes import)
 import { messageTypes } from "../../../../src/contract/message-types.ts";
 import { call, subscribe } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
