@@ -1,7 +1,7 @@
 // Re-exports the network settings for code that starts an agent.
 
 export { parseSubnet, type Subnet } from "../../agents/networks/default-bridge.ts";
-export { type DefaultDns, parseDefaultDns } from "../../agents/networks/default-dns.ts";
+export { parseDefaultDns } from "../../agents/networks/default-dns.ts";
 export {
   DEFAULT_CONFIGURATIONS,
   DEFAULT_PLUGINS,

@@ -3,8 +3,6 @@ import { type LabelHolder, labelError } from "../../../contract/labels.ts";
 import type { KVLabels } from "./types.ts";
 import type { Violations } from "./violations.ts";
 
-export { readLabel } from "../../../contract/labels.ts";
-
 /** @param stored the labels of the current version. They pass, so that the definition can still be scaled and changed. */
 export function* validateLabels(
   labels: KVLabels | undefined,
