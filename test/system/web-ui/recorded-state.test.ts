@@ -209,7 +209,7 @@ describe.concurrent("workloads", () => {
       await page.keyboard.press("Enter");
       await page.locator(".match", { hasText: term }).waitFor();
     }
-    await expect.poll(() => page.locator(".match").evaluate(IS_IN_VIEW)).toBe(true);
+    await eventually("the match to be in view", () => page.locator(".match").evaluate(IS_IN_VIEW));
   });
 
   test("a new time zone changes the times of the page and of its logs", async (context) => {
