@@ -1,7 +1,9 @@
 // The overview's first card: what is wrong, most severe first.
+
 import { useEffect, useState } from "react";
 import { useView } from "../api/history.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
+import type { View } from "../api/views.ts";
 import { Icon } from "../components/icons.tsx";
 import { Link } from "../components/link.tsx";
 import { formatCause, formatCount, formatTimestamp } from "../format.ts";
@@ -13,10 +15,7 @@ import "./health.css";
 /** How often the card asks whether a framework that is reconnecting counts as down. */
 const RECONNECTING_POLL_MS = 2_000;
 
-interface ProblemsView {
-  readonly problems: readonly Problem[];
-  readonly reconnecting?: readonly string[];
-}
+type ProblemsView = View<"problems">;
 
 export function ProblemsCard() {
   const [isReconnecting, setReconnecting] = useState(false);

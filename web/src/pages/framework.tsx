@@ -2,22 +2,16 @@
 
 import { TearDownFramework } from "../actions/cluster-actions.tsx";
 import { useView } from "../api/history.ts";
+import type { View } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatDateTime, formatMemory, formatNumber, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { isRecording } from "../recording.ts";
-import { type FrameworkRow, TaskList } from "./lists.tsx";
+import { TaskList } from "./lists.tsx";
 
-interface Framework extends FrameworkRow {
-  readonly principal: string | null;
-  readonly user: string;
-  readonly offers: number;
-  readonly standing: readonly { readonly role: string; readonly isSuppressed: boolean }[];
-  readonly registeredAt: number;
-  readonly page: string | null;
-}
+type Framework = View<"frameworks/{id}">;
 
 export function FrameworkPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();

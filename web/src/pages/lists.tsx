@@ -1,6 +1,7 @@
 // The list pages for tasks, frameworks and offers.
 
 import { useView } from "../api/history.ts";
+import type { RowOf } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
@@ -135,16 +136,7 @@ export function TasksPage() {
   );
 }
 
-export interface FrameworkRow {
-  readonly id: string;
-  readonly name: string;
-  readonly state: string;
-  readonly roles: string;
-  readonly tasks: number;
-  readonly ended: number;
-  readonly cpus: number;
-  readonly mem: number;
-}
+type FrameworkRow = RowOf<"frameworks">;
 
 const FRAMEWORK_COLUMNS: readonly Column<FrameworkRow>[] = [
   {
@@ -189,18 +181,7 @@ export function FrameworksPage() {
   );
 }
 
-interface OfferRow {
-  readonly id: string;
-  readonly framework: string;
-  readonly frameworkId: string;
-  readonly agent: string;
-  readonly agentId: string;
-  readonly role: string;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly madeAt: number;
-  readonly isOptimistic: boolean;
-}
+type OfferRow = RowOf<"offers">;
 
 const OFFER_COLUMNS: readonly Column<OfferRow>[] = [
   {

@@ -1,28 +1,12 @@
 // The maintenance page: drained and deactivated agents, and the maintenance schedule.
+
 import { useView } from "../api/history.ts";
+import type { View } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatDateTime, formatNumber } from "../format.ts";
 
-interface Maintenance {
-  readonly machines: readonly {
-    readonly name: string;
-    readonly state: "down" | "planned";
-    readonly from: number;
-    readonly until: number | null;
-    readonly agents: number;
-    readonly tasks: number;
-  }[];
-  readonly agents: readonly {
-    readonly id: string;
-    readonly host: string;
-    readonly agentName?: string;
-    readonly state: string;
-    readonly since: number;
-    readonly willGo: boolean;
-    readonly tasks: number;
-  }[];
-}
+type Maintenance = View<"maintenance">;
 
 export function MaintenancePage() {
   const { data, error } = useView<Maintenance>("maintenance");

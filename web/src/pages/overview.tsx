@@ -1,7 +1,9 @@
 // The cluster overview: problems, pending workloads, allocation, usage and recent events.
+
 import { useView } from "../api/history.ts";
 import { useIdentity } from "../api/identity.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
+import type { View } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { UsageBar } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
@@ -13,21 +15,7 @@ import { UsageChart } from "../usage/chart.tsx";
 import { NamespaceQuota } from "./namespace-limits.tsx";
 import { PendingList, type PendingView } from "./pending.tsx";
 
-interface Resources {
-  readonly cpus: number;
-  readonly mem: number;
-  readonly gpus: number;
-}
-
-interface Overview {
-  readonly leader: { readonly id: string; readonly term: number } | null;
-  readonly agents: Readonly<Record<string, number>>;
-  readonly tasks: Readonly<Record<string, number>>;
-  readonly total: Resources;
-  readonly used: Resources;
-  readonly offered: Resources;
-  readonly held?: Resources;
-}
+type Overview = View<"overview">;
 
 const PENDING_ROWS_MAX = 5;
 

@@ -1,21 +1,12 @@
 // The list of workloads that are waiting for resources, each with its request and the reason.
 
+import type { RowOf, View } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { formatCause, formatResources } from "../format.ts";
 
-export interface PendingView {
-  readonly total: number;
-  readonly rows: readonly PendingRow[];
-}
+export type PendingView = View<"waiting">;
 
-interface PendingRow {
-  readonly kind: "framework" | "service" | "job";
-  readonly id: string;
-  readonly name: string;
-  readonly frameworkId: string;
-  readonly needs: Readonly<Record<string, number>>;
-  readonly reason: string | null;
-}
+type PendingRow = RowOf<"waiting">;
 
 export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) {
   return (

@@ -1,6 +1,7 @@
 // The roles page: each role's dominant share, weight and quota.
 
 import { useView } from "../api/history.ts";
+import type { RowOf } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { ListHeader } from "../components/list-header.tsx";
 import { heldText, Meter } from "../components/meter.tsx";
@@ -15,27 +16,7 @@ import {
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 
-interface Quota {
-  readonly name: string;
-  readonly used: number;
-  readonly held?: number;
-  readonly guarantee: number;
-  readonly limit: number | null;
-}
-
-export interface Role {
-  readonly name: string;
-  readonly weight: number;
-  readonly frameworks: number;
-  readonly competing: number;
-  readonly share: number;
-  readonly weightedShare: number;
-  readonly resource: string | null;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly cpusOffered: number;
-  readonly quota: readonly Quota[];
-}
+export type Role = RowOf<"roles">;
 
 const ROLES_MAX = "200";
 const BUILT_IN_ROLES = new Map([
@@ -117,7 +98,13 @@ function RoleCard({ role }: { readonly role: Role }) {
 }
 
 /** The bar's full width is the limit; a line marks the guarantee. */
-export function QuotaBar({ quota, label = "Quota" }: { readonly quota: Quota; readonly label?: string }) {
+export function QuotaBar({
+  quota,
+  label = "Quota",
+}: {
+  readonly quota: Role["quota"][number];
+  readonly label?: string;
+}) {
   const { name, used, held = 0, guarantee, limit } = quota;
   const usage = `${formatResource(name, used)} allocated${heldText(held, (amount) => formatResource(name, amount))}`;
   const bounds = [

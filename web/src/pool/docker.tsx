@@ -1,4 +1,5 @@
 // The pages of Docker Compose projects and containers.
+import type { RowOf } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
@@ -13,43 +14,13 @@ import {
   ObjectLink,
   STATE_COLUMN,
   TaskLink,
-  type TaskRef,
   timeColumn,
 } from "./links.tsx";
 import { useRow } from "./use-row.ts";
 
-interface Project {
-  readonly id: string;
-  readonly name: string;
-  readonly namespace: string | null;
-  readonly state: string;
-  readonly running: number;
-  readonly containers: number;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly volumes: readonly string[];
-  readonly networks: readonly string[];
-  readonly changedAt: number;
-}
+type Project = RowOf<"docker-projects">;
 
-interface Container {
-  readonly id: string;
-  readonly name: string;
-  readonly namespace: string | null;
-  readonly project: string | null;
-  readonly projectId: string | null;
-  readonly image: string;
-  readonly state: string;
-  readonly health: string | null;
-  readonly exitCode: number;
-  readonly error: string;
-  readonly restarts: number;
-  readonly ports: readonly string[];
-  readonly agentId: string | null;
-  readonly agent: string | null;
-  readonly task: TaskRef | null;
-  readonly changedAt: number;
-}
+type Container = RowOf<"docker-containers">;
 
 const PROJECT_COLUMNS: readonly Column<Project>[] = [
   {

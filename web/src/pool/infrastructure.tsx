@@ -1,4 +1,5 @@
 // The lists of volumes, networks and images.
+import type { RowOf } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatBytes, formatCount, formatMemory } from "../format.ts";
@@ -9,28 +10,12 @@ import {
   NONE,
   STATE_COLUMN,
   TaskLink,
-  type TaskRef,
   timeColumn,
   WorkloadLink,
 } from "./links.tsx";
-import type { ObjectRef } from "./object-kinds.ts";
 import { UsedSpace } from "./volume-usage.tsx";
 
-interface Volume {
-  readonly id: string;
-  readonly name: string;
-  readonly namespace: string | null;
-  readonly state: string;
-  readonly reason: string | null;
-  readonly agentId: string;
-  readonly agent: string;
-  readonly sizeMb: number;
-  readonly users: readonly { readonly task: TaskRef; readonly workload: ObjectRef }[];
-  readonly createdAt: number;
-  readonly driver?: string;
-  readonly movingTo: string | null;
-  readonly backedUpAt: number | null;
-}
+type Volume = RowOf<"volumes">;
 
 const VOLUME_COLUMNS: readonly Column<Volume>[] = [
   {
@@ -99,14 +84,7 @@ export function VolumesPage() {
   );
 }
 
-interface Network {
-  readonly name: string;
-  readonly namespace: string | null;
-  readonly tasks: number;
-  readonly agents: number;
-  readonly workloads: readonly ObjectRef[];
-  readonly createdAt: number | null;
-}
+type Network = RowOf<"networks">;
 
 const NETWORK_COLUMNS: readonly Column<Network>[] = [
   { field: "name", title: "Network", width: 1.6, render: ({ name }) => name },
@@ -160,15 +138,7 @@ export function NetworksPage() {
   );
 }
 
-interface Image {
-  readonly id: string;
-  readonly name: string;
-  readonly owner: string;
-  readonly namespace: string | null;
-  readonly bytes: number;
-  readonly containers: number;
-  readonly updatedAt: number;
-}
+type Image = RowOf<"images">;
 
 const IMAGE_COLUMNS: readonly Column<Image>[] = [
   { field: "name", title: "Image", width: 2.4, render: ({ name }) => <span title={name}>{name}</span> },

@@ -1,12 +1,13 @@
 // The pages of Kubernetes clusters and pods.
 
 import type { KubernetesSummary } from "../../../src/frameworks/kubernetes/core/summary.ts";
+import type { RowOf } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatMemory, formatNumber, formatResource } from "../format.ts";
-import { type Diagnosis, SkipNotices } from "../pages/diagnosis.tsx";
+import { SkipNotices } from "../pages/diagnosis.tsx";
 import { CPU_COLUMN, MEMORY_COLUMN } from "../pages/lists.tsx";
 import {
   AGENT_COLUMN,
@@ -15,39 +16,13 @@ import {
   ObjectLink,
   STATE_COLUMN,
   TaskLink,
-  type TaskRef,
   timeColumn,
 } from "./links.tsx";
 import { useRow } from "./use-row.ts";
 
-interface Cluster {
-  readonly name: string;
-  readonly frameworkId: string;
-  readonly namespace: string | null;
-  readonly state: string;
-  readonly controlPlane: number;
-  readonly nodes: number;
-  readonly pods: number;
-  readonly pending: number;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly summary?: KubernetesSummary | null;
-  readonly skips?: Diagnosis["skips"];
-}
+type Cluster = RowOf<"kubernetes-clusters">;
 
-interface Pod {
-  readonly name: string;
-  readonly cluster: string;
-  readonly frameworkId: string;
-  readonly namespace: string | null;
-  readonly state: string;
-  readonly task: TaskRef | null;
-  readonly agentId: string | null;
-  readonly agent: string | null;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly launchedAt: number | null;
-}
+type Pod = RowOf<"kubernetes-pods">;
 
 const clusterLink = (name: string) => <ObjectLink to={{ kind: "kubernetes", id: name, name }} />;
 

@@ -7,7 +7,7 @@ import type { Column } from "../components/table.tsx";
 import { formatDateTime, formatNumber, formatTimestamp } from "../format.ts";
 import { locationOf, OBJECT_KINDS, type ObjectRef } from "./object-kinds.ts";
 
-export interface TaskRef {
+interface TaskRef {
   readonly frameworkId: string;
   readonly id: string;
   readonly title: string;

@@ -1,25 +1,13 @@
 // The list of preempted tasks: who, for whom and why.
+import type { RowOf } from "../api/views.ts";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatTime } from "../format.ts";
 import { shortTaskId } from "../task/task-state.tsx";
-import { AGENT_COLUMN, TaskLink, type TaskRef, timeColumn, WorkloadLink } from "./links.tsx";
+import { AGENT_COLUMN, TaskLink, timeColumn, WorkloadLink } from "./links.tsx";
 import type { ObjectRef } from "./object-kinds.ts";
 
-interface Preemption {
-  readonly id: string;
-  readonly at: number;
-  readonly killAt: number | null;
-  readonly state: string;
-  /** Each side is null if the user may not view it. */
-  readonly victim: { readonly task: TaskRef; readonly workload: ObjectRef } | null;
-  readonly claimant: ObjectRef | null;
-  readonly namespace: string | null;
-  readonly claimantNamespace: string | null;
-  readonly reason: string;
-  readonly agentId: string;
-  readonly agent: string | null;
-}
+type Preemption = RowOf<"preemptions">;
 
 const COLUMNS: readonly Column<Preemption>[] = [
   {

@@ -1,21 +1,11 @@
 // The list of Spark applications.
+import type { RowOf } from "../api/views.ts";
 import { type Column, Table } from "../components/table.tsx";
 import { CPU_COLUMN, MEMORY_COLUMN } from "../pages/lists.tsx";
 import { isRecording } from "../recording.ts";
 import { countColumn, NAMESPACE_COLUMN, NONE, ObjectLink, STATE_COLUMN, timeColumn } from "./links.tsx";
 
-interface Application {
-  readonly id: string;
-  readonly name: string;
-  readonly namespace: string | null;
-  readonly state: string;
-  readonly executors: number;
-  readonly failed: number;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly registeredAt: number;
-  readonly page: string | null;
-}
+type Application = RowOf<"spark-applications">;
 
 const COLUMNS: readonly Column<Application>[] = [
   {

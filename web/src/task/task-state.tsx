@@ -3,7 +3,7 @@
 import { jobName } from "../../../src/kernel/built-in/task-ids.ts";
 import { StateLabel } from "../components/status.tsx";
 
-export interface Termination {
+interface Termination {
   readonly isFailure: boolean;
   readonly exitCode: number | null;
   readonly peakMemoryBytes?: number;
