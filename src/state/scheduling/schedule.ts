@@ -5,17 +5,17 @@ import { ConstraintCache } from "../../allocator/index.ts";
 import type { AgentId, Millis } from "../../kernel/ids.ts";
 import { minOf } from "../../kernel/lists.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
+import { shapeOf } from "./demand/demands.ts";
 import {
   PASS_WORK_MAX,
   SEARCH_PAUSE_MS_MAX,
   SEARCH_PAUSE_MS_MIN,
   SEARCH_WORK_PER_PAUSE_MS,
 } from "./limits.ts";
+import type { Demand, UnusedGrant } from "./model.ts";
 import type { PlanCursor } from "./queue-model.ts";
 import type { AgentIndex } from "./shares/agent-index.ts";
 import type { RecentUsage } from "./shares/recent-usage.ts";
-import type { Waiting } from "./shares/waiting.ts";
-import { shapeOf } from "./victims/misses.ts";
 
 export interface SearchProgress {
   searchedAt: number;
@@ -35,7 +35,12 @@ export interface SearchProgress {
   freedSeen: number;
 }
 
-type Searched = Pick<Waiting, "demand" | "mayPreempt" | "avoided">;
+/** The part of `Waiting` whose change needs a new search. */
+interface Searched {
+  readonly demand: Demand;
+  readonly mayPreempt: boolean;
+  readonly avoided: readonly UnusedGrant[];
+}
 
 /** What the passes retain from one review until the next. See queue-index/queue-index.ts. */
 export interface Review {

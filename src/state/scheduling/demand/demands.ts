@@ -45,6 +45,16 @@ export function taskSizeKey({ resources }: Demand): string {
   return key;
 }
 
+const SHAPES = new WeakMap<Demand, string>();
+
+/** Equal for demands that ask for the same. Includes every field that is not named here, so a new need is safe. */
+export function shapeOf(demand: Demand): string {
+  return SHAPES.getOrInsertComputed(demand, () => {
+    const { name: _name, id: _id, wait: _wait, owner: _owner, ...rest } = demand;
+    return JSON.stringify({ ...rest, count: unitOf(demand), isRun: isRun(demand) });
+  });
+}
+
 /** The number of tasks that start together. */
 export function unitOf({ gang, count }: Demand): number {
   return gang === undefined ? 1 : count;

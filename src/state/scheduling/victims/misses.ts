@@ -2,14 +2,11 @@
 // none of them finds room.
 import { NO_RESOURCES } from "../../../allocator/index.ts";
 import type { ClusterState, Framework } from "../../model.ts";
-import { backoffOf, isRun, unitOf } from "../demand/demands.ts";
-import type { Demand } from "../model.ts";
+import { backoffOf, shapeOf } from "../demand/demands.ts";
 import { Claimant } from "../shares/claimant.ts";
 import type { Shares } from "../shares/shares.ts";
 import type { Waiting } from "../shares/waiting.ts";
 import type { Withheld } from "../shares/withheld.ts";
-
-const SHAPES = new WeakMap<Demand, string>();
 
 /** Valid for one pass. */
 export class Misses {
@@ -83,12 +80,4 @@ export function searchKeyOf(
   if (heldOn.length + avoided.length + credit.length > 0 || demand.replicas !== undefined) return undefined;
   if (backoffOf(preemption.statements.get(framework.id), demand) !== undefined) return undefined;
   return `${framework.id} ${mayPreempt} ${shapeOf(demand)}`;
-}
-
-/** Includes every field that is not named here, so a new need is safe. */
-export function shapeOf(demand: Demand): string {
-  return SHAPES.getOrInsertComputed(demand, () => {
-    const { name: _name, id: _id, wait: _wait, owner: _owner, ...rest } = demand;
-    return JSON.stringify({ ...rest, count: unitOf(demand), isRun: isRun(demand) });
-  });
 }
