@@ -106,11 +106,10 @@ const schedulingLayers = [
   "resting",
   "pass",
   "queue-index",
-  "reports",
 ];
 
 // Each part of src/explain may import only those before it.
-const explainLayers = ["causes", "workloads", "cluster", "stores", "problems"];
+const explainLayers = ["causes", "workloads", "health", "queue", "cluster", "stores", "problems"];
 
 module.exports = {
   forbidden: [
@@ -177,7 +176,7 @@ module.exports = {
       severity: "error",
       comment: "The services must not reach jobs, Docker or the master's state through an explanation.",
       from: { path: "^src/(frameworks|explain/(causes|workloads))/" },
-      to: { path: "^src/(state/|allocator/|explain/(cluster/|stores/|problems/|workloads/(job|container)\\.ts$))" },
+      to: { path: "^src/(state/|allocator/|explain/(health/|queue/|cluster/|stores/|problems/|workloads/(job|container)\\.ts$))" },
     },
     {
       name: "the-api-explains-only-the-cluster",

@@ -1,8 +1,9 @@
 // Runs the jobs of a trace with the real allocator, queue and jobs core and the settings of `tepui setup`, in virtual time.
 // A job has one task for each processor, and is a gang if it has several.
+
+import { listQueue } from "../../src/explain/queue/listing.ts";
 import { MASTER_DEFAULTS } from "../../src/host/config/defaults.ts";
 import { assert } from "../../src/kernel/assert.ts";
-import { listQueue } from "../../src/state/scheduling/reports/listing.ts";
 import { QueueWorld, workloadOfTask } from "../worlds/queue/world.ts";
 import { type Outcome, outcomeOf, type TraceJob, workOf } from "./trace.ts";
 

@@ -2,6 +2,7 @@
 
 import { parseResources, type Resources } from "../allocator/index.ts";
 import { reportLines } from "../explain/causes/format.ts";
+import { poolInfos } from "../explain/cluster/pools.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../explain/cluster/why.ts";
 import { formatWhyReport } from "../explain/cluster/why-report.ts";
 import { closedReasonOf, permanentReasonOf } from "../explain/stores/environment.ts";
@@ -13,7 +14,6 @@ import { formatTimestamp } from "../kernel/timestamps.ts";
 import { similarNameHint } from "../state/declarations/similar-name.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
-import { poolInfos } from "../state/pools/view.ts";
 import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
 import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts";
 import {

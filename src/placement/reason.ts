@@ -1,5 +1,5 @@
 // Why work waits. `tepui why`, `tepui queue`, dry runs, the problems and the web UI all print this type, which
-// src/state/scheduling/reports/explainer.ts finds. Amounts are in CPUs and MB, because users read it as JSON.
+// src/explain/queue/explainer.ts finds. Amounts are in CPUs and MB, because users read it as JSON.
 import { shownName } from "../kernel/agents/name.ts";
 import type { Refusal } from "./refusal.ts";
 import { type Explanation, sentenceOf, timeText } from "./refusal-text.ts";

@@ -2,8 +2,8 @@
 
 import type { MasterResponseGetState } from "../contract/types.ts";
 import { describeEvent } from "../debugger/index.ts";
+import { poolInfo } from "../explain/cluster/pools.ts";
 import type { PoolInfo } from "../kernel/agents/pools.ts";
-import { poolInfo } from "../state/pools/view.ts";
 import { releasesOf, removeApplication, rollBackApplication } from "./built-ins/applications.ts";
 import { applyFile, suggestCeph } from "./built-ins/apply.ts";
 import { endCanaries, startJob } from "./built-ins/requests.ts";

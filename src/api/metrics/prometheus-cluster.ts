@@ -2,14 +2,14 @@
 // process.
 
 import { byLabel, counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
+import { poolInfos } from "../../explain/cluster/pools.ts";
+import { builtInFrameworks } from "../../explain/health/built-in.ts";
 import { shortStateName } from "../../kernel/task-states.ts";
 import type { CountsByState } from "../../master/metrics/task-counts.ts";
-import { builtInFrameworks } from "../../state/built-in/health.ts";
 import { kubernetesStoreUsage } from "../../state/built-in/objects.ts";
 import { agentOf } from "../../state/lookups.ts";
 import type { Framework, TaskStateName } from "../../state/model.ts";
 import { mayVanish } from "../../state/pools/departures.ts";
-import { poolInfos } from "../../state/pools/view.ts";
 import type { Store } from "../../state/stores.ts";
 import type { MetricsSample } from "./sample.ts";
 

@@ -1,8 +1,8 @@
 // The metric of how full the limits of the cluster and of its namespaces are.
 
 import { gauge, type MetricFamily } from "../../contract/metrics/metric.ts";
+import { type Capacity, clusterCapacities, namespaceCapacities } from "../../explain/health/capacities.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { type Capacity, clusterCapacities, namespaceCapacities } from "../../state/health/capacities.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { NamespaceReports } from "../health/namespace-reports.ts";
 

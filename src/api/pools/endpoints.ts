@@ -1,12 +1,12 @@
 // /tepui/v1/pools: lists, creates, changes and deletes pools.
 
 import { parseResources } from "../../allocator/index.ts";
+import { poolInfo, poolInfos } from "../../explain/cluster/pools.ts";
 import type { PoolInfo, PoolRequest } from "../../kernel/agents/pools.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { POOL_MACHINES_DEFAULT } from "../../state/pools/limits.ts";
 import { unknownPoolText } from "../../state/pools/queries.ts";
 import type { MachineShape, PoolCommand, PoolSettings } from "../../state/pools/types.ts";
-import { poolInfo, poolInfos } from "../../state/pools/view.ts";
 import { visibleState } from "../../state/read-filter.ts";
 import { type ApiContext, confirmReply, replyToOutcome, submitCommand } from "../context.ts";
 import type { Handler, PathRequest } from "../endpoints/request.ts";

@@ -3,8 +3,8 @@
 import { workloadOf } from "../../state/declarations/workloads.ts";
 import { frameworkOf } from "../../state/lookups.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
-import { agentReasons, statedWork } from "../../state/scheduling/reports/agent-reasons.ts";
-import { visibleDemands } from "../../state/scheduling/reports/report.ts";
+import { agentReasons, statedWork } from "../queue/agent-reasons.ts";
+import { visibleDemands } from "../queue/report.ts";
 
 /** A response explains this many of the agent's workloads, because each is checked against all agents. */
 const WORKLOADS_CHECKED_MAX = 3;

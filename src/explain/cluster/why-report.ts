@@ -11,7 +11,7 @@ import { formatSpan } from "../../kernel/text/span.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import { formatSize } from "../../kernel/volumes/backup-texts.ts";
 import { AWAITS_AGENTS } from "../../state/restore/model.ts";
-import { victimText } from "../../state/scheduling/reports/report-text.ts";
+import { victimText } from "../queue/report-text.ts";
 import { formatOperatorAction } from "./operator-action.ts";
 import type { Readable, WhyReport } from "./why.ts";
 

@@ -41,17 +41,6 @@ import { unavailableReasons } from "../../state/named-volumes/model.ts";
 import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
 import { allocateOptions } from "../../state/requirements.ts";
 import { isRestoring } from "../../state/restore/model.ts";
-import { reportDemand } from "../../state/scheduling/reports/demand-report.ts";
-import { Explainer } from "../../state/scheduling/reports/explainer.ts";
-import {
-  DEMANDS_EXPLAINED_MAX,
-  PREEMPTIONS_LISTED_MAX,
-  reportHolds,
-  reportVictim,
-  reportVictimsAmong,
-  visibleDemands,
-} from "../../state/scheduling/reports/report.ts";
-import type { DemandReport, HoldReport, VictimReport } from "../../state/scheduling/reports/report-model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { groupOf } from "../../state/task-groups.ts";
 import { canViewRole, withoutHiddenNames } from "../../state/visibility/hidden-roles.ts";
@@ -59,6 +48,17 @@ import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { explanationInWallTime, toWallTime } from "../../state/wall-time.ts";
 import { statusText } from "../causes/failure.ts";
 import { recordedText } from "../causes/texts.ts";
+import { reportDemand } from "../queue/demand-report.ts";
+import { Explainer } from "../queue/explainer.ts";
+import {
+  DEMANDS_EXPLAINED_MAX,
+  PREEMPTIONS_LISTED_MAX,
+  reportHolds,
+  reportVictim,
+  reportVictimsAmong,
+  visibleDemands,
+} from "../queue/report.ts";
+import type { DemandReport, HoldReport, VictimReport } from "../queue/report-model.ts";
 
 export interface WhyReport {
   /** The wall-clock time of the explained state. */

@@ -15,20 +15,14 @@ import { driverFields, volumeStatus } from "../../state/named-volumes/model.ts";
 import { rbdRefusal } from "../../state/named-volumes/rbd/model.ts";
 import { topLevelRole } from "../../state/namespaces/held.ts";
 import { maintenanceOf } from "../../state/placement/sites.ts";
-import {
-  absenceOf,
-  agentReasons,
-  areAllClosed,
-  statedWork,
-  type Work,
-} from "../../state/scheduling/reports/agent-reasons.ts";
-import { verdictOn, withVerdict } from "../../state/scheduling/reports/demand-report.ts";
-import { Explainer } from "../../state/scheduling/reports/explainer.ts";
-import { Holders } from "../../state/scheduling/reports/holders.ts";
-import { DEMANDS_EXPLAINED_MAX, visibleDemands } from "../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { isTransient } from "../causes/model.ts";
 import { shareProblemOf } from "../cluster/conditions.ts";
+import { absenceOf, agentReasons, areAllClosed, statedWork, type Work } from "../queue/agent-reasons.ts";
+import { verdictOn, withVerdict } from "../queue/demand-report.ts";
+import { Explainer } from "../queue/explainer.ts";
+import { Holders } from "../queue/holders.ts";
+import { DEMANDS_EXPLAINED_MAX, visibleDemands } from "../queue/report.ts";
 import type { Environment, WaitingTask } from "../workloads/environment.ts";
 import { volumeReason } from "../workloads/named-volumes.ts";
 import { findMountedVolume } from "./volume-causes.ts";

@@ -5,16 +5,16 @@ import type { BuiltInKind } from "../../kernel/built-in/frameworks.ts";
 import { builtInKindOf } from "../../kernel/built-in/frameworks.ts";
 import { oomKillsOf } from "../../state/declarations/oom-kills.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
-import { idleGpuTasks } from "../../state/health/idle-gpus.ts";
 import { nameOfAgent, retainedTasks } from "../../state/lookups.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
-import { reportVictimsAmong } from "../../state/scheduling/reports/report.ts";
-import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { CAUSES_PER_KIND_MAX } from "../causes/limits.ts";
 import type { Cause, Diagnosis } from "../causes/model.ts";
 import { isPermanent, relevantCauses } from "../causes/model.ts";
 import { idleGpusText } from "../causes/texts.ts";
+import { idleGpuTasks } from "../health/idle-gpus.ts";
+import { reportVictimsAmong } from "../queue/report.ts";
+import { victimText } from "../queue/report-text.ts";
 
 /**
  * Reads the tasks once.

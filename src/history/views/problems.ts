@@ -2,6 +2,7 @@
 // because the log does not know when there is no leader.
 
 import type { DiagnosisReport } from "../../explain/causes/format.ts";
+import { builtInFrameworks } from "../../explain/health/built-in.ts";
 import { agentProblems } from "../../explain/problems/agents.ts";
 import { backupProblems } from "../../explain/problems/backups.ts";
 import {
@@ -27,7 +28,6 @@ import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts"
 import { rolloutWaits } from "../../frameworks/services/rollout-waits.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
-import { builtInFrameworks } from "../../state/built-in/health.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { diagnoseByName } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";

@@ -12,14 +12,14 @@ import {
   whyJson,
 } from "../../explain/cluster/why.ts";
 import { describeAgent } from "../../explain/cluster/why-report.ts";
+import { visibleDemands } from "../../explain/queue/report.ts";
+import { victimText } from "../../explain/queue/report-text.ts";
 import { scalarResources } from "../../frameworks/sdk/placement/needs.ts";
 import { distinctName } from "../../kernel/agents/name.ts";
 import { asId, type Millis } from "../../kernel/ids.ts";
 import { withoutRevocable } from "../../placement/resources/revocable.ts";
 import type { DecodeMessage } from "../../state/declarations/kills.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { visibleDemands } from "../../state/scheduling/reports/report.ts";
-import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import { amountsOf, checkFit, type ResourceRequest, toResourceRequest } from "./queue/pending.ts";
 
 const AGENTS_LISTED_MAX = 8;

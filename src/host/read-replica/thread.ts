@@ -3,6 +3,7 @@
 import { setImmediate as immediately, setTimeout as pause } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import type { ListRequest, OwnMasterInfo } from "../../api/types.ts";
+import { shareExplanations } from "../../explain/queue/explained-once.ts";
 import {
   ChangeTracker,
   type HistoryReader,
@@ -15,7 +16,6 @@ import {
 import { assert } from "../../kernel/assert.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { shareExplanations } from "../../state/scheduling/explained-once.ts";
 import { entriesBefore, stateBefore } from "../log-tools/log-dir.ts";
 import { createLogger } from "../logging/pino-logger.ts";
 import type { EventStreamHandler } from "./event-handler.ts";

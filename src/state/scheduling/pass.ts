@@ -38,7 +38,7 @@
 //   grants/   the life of a grant, from the notice to the launch
 //   log/      how events change the state
 //   queue-index/ what the leader retains between passes, so that it skips most turns and passes
-//   reports/  why work waits and when it will start, found by running the code above
+// src/explain/queue says why work waits and when it will start, by running this code.
 
 import type { Resources } from "../../allocator/index.ts";
 import { type AgentId, asMillis, type FrameworkId } from "../../kernel/ids.ts";

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { expectedStartLines, queueLines } from "../../../src/cli/commands/explain/queue.ts";
+import { Explainer } from "../../../src/explain/queue/explainer.ts";
 import { diagnoseByName, queueView } from "../../../src/history/index.ts";
 import { agentRows } from "../../../src/history/views/agents.ts";
 import { overview } from "../../../src/history/views/overview.ts";
@@ -9,7 +10,6 @@ import { roleRows } from "../../../src/history/views/roles.ts";
 import { skipAt } from "../../../src/kernel/declarations/skips.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import { createReadFilter } from "../../../src/state/read-filter.ts";
-import { Explainer } from "../../../src/state/scheduling/reports/explainer.ts";
 import { completeRecord } from "../../records/complete.ts";
 import { scalars } from "../state/support/cluster.ts";
 import { createNamespace } from "../state/support/namespaces.ts";

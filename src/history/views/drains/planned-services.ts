@@ -1,5 +1,6 @@
 // Places a replacement for each instance on an agent, in the order of the services' priorities.
 
+import { MovePlanner, type PlannedMove } from "../../../explain/queue/planned-moves.ts";
 import { instancesByService } from "../../../explain/stores/diagnoses.ts";
 import { workOf } from "../../../explain/stores/environment.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
@@ -24,7 +25,6 @@ import { formatCount } from "../../../kernel/text/format-count.ts";
 import { agentOf } from "../../../state/lookups.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
 import { siteOf } from "../../../state/placement/sites.ts";
-import { MovePlanner, type PlannedMove } from "../../../state/scheduling/reports/planned-moves.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 
 type Outcome = Omit<DrainedWorkload, "kind" | "name">;

@@ -2,6 +2,7 @@
 // Kubernetes' objects.
 
 import type { Diagnosis } from "../../../explain/causes/model.ts";
+import { visibleDemands } from "../../../explain/queue/report.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import {
   type KubernetesSummary,
@@ -15,7 +16,6 @@ import { isKubernetes, KUBERNETES_STORE, kubernetesClusterOf } from "../../../ke
 import { describeSkips } from "../../../kernel/declarations/skips.ts";
 import { findBuiltInStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
-import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { amountsOf } from "../amounts.ts";
 import { frameworkUsage } from "../usage.ts";
 import { frameworkWorkload, namespaceOf, taskLink } from "./workloads.ts";

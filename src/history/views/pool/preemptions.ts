@@ -1,13 +1,13 @@
 // The list of preempted tasks that the masters retain. A user sees a preemption if either side is visible, and learns no
 // name of the other side.
 
+import { reportVictim } from "../../../explain/queue/report.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { agentName } from "../../../kernel/agents/name.ts";
 import { amountText } from "../../../placement/refusal-text.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { namespaceOfTask } from "../../../state/network/task-namespace.ts";
 import type { Reason } from "../../../state/scheduling/model.ts";
-import { reportVictim } from "../../../state/scheduling/reports/report.ts";
 import { findAnyFramework, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import {

@@ -1,6 +1,7 @@
 // The rows of `tepui queue` and of the Pending page.
+
+import type { WaitReport } from "../../../explain/queue/queue-report-model.ts";
 import type { WaitReason } from "../../../placement/reason.ts";
-import type { WaitReport } from "../../../state/scheduling/reports/queue-report-model.ts";
 import type { Page } from "../paginate.ts";
 
 /** Times are Unix milliseconds. */

@@ -1,14 +1,14 @@
 // Lists the waiting work that would not start even in an empty cluster. Services are left to their diagnosis.
 
+import { statedWork } from "../../../explain/queue/agent-reasons.ts";
+import { Explainer } from "../../../explain/queue/explainer.ts";
+import { visibleDemands } from "../../../explain/queue/report.ts";
 import { permanentReasonOf } from "../../../explain/stores/environment.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { isPending, taskOfRun } from "../../../explain/workloads/job.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import type { Demand } from "../../../state/scheduling/model.ts";
-import { statedWork } from "../../../state/scheduling/reports/agent-reasons.ts";
-import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
-import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { activeRuns } from "../jobs.ts";
 import { identify } from "./view.ts";

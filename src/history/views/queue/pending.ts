@@ -3,6 +3,8 @@
 import { type MinAllocatable, type Resources, scalarOf } from "../../../allocator/index.ts";
 import { causeLine, decidingCause } from "../../../explain/causes/format.ts";
 import { requestReason } from "../../../explain/cluster/why.ts";
+import { reportDemand } from "../../../explain/queue/demand-report.ts";
+import { visibleDemands } from "../../../explain/queue/report.ts";
 import { jobDiagnosis, serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
 import { createDiagnosisEnvironment } from "../../../explain/stores/environment.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
@@ -14,8 +16,6 @@ import type { WaitReason } from "../../../placement/reason.ts";
 import { regularScalarOf, withoutRevocable } from "../../../placement/resources/revocable.ts";
 import { checkRoom } from "../../../placement/room.ts";
 import type { ClusterState, Framework } from "../../../state/model.ts";
-import { reportDemand } from "../../../state/scheduling/reports/demand-report.ts";
-import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { jobRows } from "../jobs.ts";
 import { waitingServiceRows } from "../services.ts";
 

@@ -3,6 +3,8 @@
 
 import { decidingCause } from "../../../explain/causes/format.ts";
 import { isAtLimit } from "../../../explain/causes/model.ts";
+import { QUEUED } from "../../../explain/queue/listing.ts";
+import { visibleDemands } from "../../../explain/queue/report.ts";
 import { containerRecords } from "../../../explain/stores/container-records.ts";
 import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
@@ -17,8 +19,6 @@ import { asId } from "../../../kernel/ids.ts";
 import { frameworkOf } from "../../../state/lookups.ts";
 import type { ClusterState, Framework } from "../../../state/model.ts";
 import { DEMANDS_MAX } from "../../../state/scheduling/limits.ts";
-import { QUEUED } from "../../../state/scheduling/reports/listing.ts";
-import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { activeRuns } from "../jobs.ts";
 import { findSpec, serviceRows } from "../services.ts";

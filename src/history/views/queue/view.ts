@@ -1,6 +1,9 @@
 // Lists the waiting work: the masters' queue in order, and then the work that its framework has not stated as demand.
 
 import { type Cause, isTransient } from "../../../explain/causes/model.ts";
+import { listQueue, QUEUED, type QueueEntry } from "../../../explain/queue/listing.ts";
+import { visibleDemands } from "../../../explain/queue/report.ts";
+import { reportRestartHold } from "../../../explain/queue/restart-holds.ts";
 import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
 import { createDiagnosisEnvironment } from "../../../explain/stores/environment.ts";
 import { findRun } from "../../../explain/stores/runs.ts";
@@ -15,9 +18,6 @@ import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import { frameworkOf } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import type { Demand } from "../../../state/scheduling/model.ts";
-import { listQueue, QUEUED, type QueueEntry } from "../../../state/scheduling/reports/listing.ts";
-import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
-import { reportRestartHold } from "../../../state/scheduling/reports/restart-holds.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { UNSTATED_EXPLAINED_MAX } from "../../limits.ts";
 import { type ListQuery, paginate } from "../paginate.ts";

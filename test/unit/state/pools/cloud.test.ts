@@ -1,12 +1,12 @@
 // What the leader does with the reports of a failing, slow or wrong cloud, and after a failover or a restore.
 import { expect, test } from "vitest";
+import { poolInfo } from "../../../../src/explain/cluster/pools.ts";
 import { containerEntries } from "../../../../src/frameworks/docker/core/store-entries.ts";
 import type { CloudReport } from "../../../../src/kernel/agents/pools.ts";
 import { assert } from "../../../../src/kernel/assert.ts";
 import { asId, type LogIndex } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
 import { ordersOf } from "../../../../src/state/pools/sizing/decide.ts";
-import { poolInfo } from "../../../../src/state/pools/view.ts";
 import { visibleState } from "../../../../src/state/read-filter.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { machineInfo } from "../../../../src/testkit/pools/machine-info.ts";

@@ -1,8 +1,8 @@
 // A pool rents a machine only if the work then starts, and says what keeps each machine. With the real jobs and services.
 
 import { describe, expect, test } from "vitest";
+import { keepReasonsOf } from "../../../../src/explain/health/kept-machines.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
-import { keepReasonsOf } from "../../../../src/state/pools/sizing/kept-machines.ts";
 import { MINUTE, Scene } from "./scene.ts";
 
 const FOREVER = Number.POSITIVE_INFINITY;

@@ -2,6 +2,8 @@
 // Guards: data.
 
 import { describe, expect, test } from "vitest";
+import { statedWork } from "../../../../src/explain/queue/agent-reasons.ts";
+import { PoolReasons } from "../../../../src/explain/queue/pool-reasons.ts";
 import { POOL_ATTRIBUTE, POOL_MACHINE_ATTRIBUTE } from "../../../../src/kernel/agents/pools.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { type AgentId, asId, asMillis } from "../../../../src/kernel/ids.ts";
@@ -18,14 +20,12 @@ import {
   SIZING_INTERVAL_MS,
 } from "../../../../src/state/pools/sizing/limits.ts";
 import { changed, shapeOf, sizingOf } from "../../../../src/state/pools/sizing/machines.ts";
-import { PoolReasons } from "../../../../src/state/pools/sizing/reasons.ts";
 import { SizingSchedule } from "../../../../src/state/pools/sizing/schedule.ts";
 import { templateOf } from "../../../../src/state/pools/sizing/template.ts";
 import type { MachinePhase } from "../../../../src/state/pools/sizing/types.ts";
 import { Vacancy } from "../../../../src/state/pools/sizing/vacancy.ts";
 import type { PoolSettings } from "../../../../src/state/pools/types.ts";
 import type { Demand } from "../../../../src/state/scheduling/model.ts";
-import { statedWork } from "../../../../src/state/scheduling/reports/agent-reasons.ts";
 import { agentSpec, Cluster, scalars } from "../support/cluster.ts";
 import { putPool, registerIn } from "../support/pools.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";

@@ -3,11 +3,11 @@ import { expect } from "vitest";
 import { checkInvariants } from "../../../../simulations/checkers/state/check-invariants.ts";
 import { QueueWorld, workloadOfTask } from "../../../../simulations/worlds/queue/world.ts";
 import { parseResources } from "../../../../src/allocator/index.ts";
+import { poolInfo } from "../../../../src/explain/cluster/pools.ts";
+import { Explainer } from "../../../../src/explain/queue/explainer.ts";
 import { assert, assertDefined } from "../../../../src/kernel/assert.ts";
 import type { Command } from "../../../../src/state/commands.ts";
 import type { PoolSettings } from "../../../../src/state/pools/types.ts";
-import { poolInfo } from "../../../../src/state/pools/view.ts";
-import { Explainer } from "../../../../src/state/scheduling/reports/explainer.ts";
 import { QuickCloud } from "../../../../src/testkit/quick/cloud.ts";
 
 export const MINUTE = 60_000;

@@ -3,9 +3,9 @@
 
 import { describe, expect, test } from "vitest";
 import { workloadOfTask } from "../../../../simulations/worlds/queue/world.ts";
+import { keepReasonsOf } from "../../../../src/explain/health/kept-machines.ts";
 import { diagnoseByName } from "../../../../src/history/views/diagnoses.ts";
 import { liveTasksOn } from "../../../../src/state/drains/queries.ts";
-import { keepReasonsOf } from "../../../../src/state/pools/sizing/kept-machines.ts";
 import { QuickCloud } from "../../../../src/testkit/quick/cloud.ts";
 import { MINUTE, Scene } from "./scene.ts";
 

@@ -1,5 +1,6 @@
 // Work whose launches fail must not preempt again and again.
 import { expect, it } from "vitest";
+import { reportDemand } from "../../../../src/explain/queue/demand-report.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import type { TaskStateName } from "../../../../src/state/model.ts";
@@ -8,7 +9,6 @@ import {
   LAUNCH_BACKOFF_RESET_MS,
   LAUNCH_FAILURE_WINDOW_MS,
 } from "../../../../src/state/scheduling/limits.ts";
-import { reportDemand } from "../../../../src/state/scheduling/reports/demand-report.ts";
 import { scalars, taskSpec } from "../support/cluster.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 

@@ -1,6 +1,7 @@
 // A grant that is not used is not repeated on that agent, and is listed as a problem.
 
 import { describe, expect, it } from "vitest";
+import { listQueue } from "../../../../src/explain/queue/listing.ts";
 import { problemsView } from "../../../../src/history/views/problems.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import type { AgentId } from "../../../../src/kernel/ids.ts";
@@ -9,7 +10,6 @@ import type { Offer } from "../../../../src/state/model.ts";
 import { unusedGrantsOf, withUnusedGrant } from "../../../../src/state/scheduling/demand/unused-grants.ts";
 import { UNUSED_GRANTS_MAX } from "../../../../src/state/scheduling/limits.ts";
 import type { Demand } from "../../../../src/state/scheduling/model.ts";
-import { listQueue } from "../../../../src/state/scheduling/reports/listing.ts";
 import { SearchSchedule } from "../../../../src/state/scheduling/schedule.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { withOrigin } from "../../../../src/state/visibility/unfiltered.ts";

@@ -1,6 +1,6 @@
 // Held resources may be used by tasks that do not delay the holder.
 import { expect, it } from "vitest";
-import { listQueue } from "../../../../src/state/scheduling/reports/listing.ts";
+import { listQueue } from "../../../../src/explain/queue/listing.ts";
 import { digest } from "../../../../src/state/snapshot.ts";
 import { withOrigin } from "../../../../src/state/visibility/unfiltered.ts";
 import { FOREVER, Lab } from "./lab.ts";

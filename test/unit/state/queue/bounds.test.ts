@@ -1,8 +1,8 @@
 // The queue's limits, and a cluster whose masters are not all upgraded.
 import { expect, it } from "vitest";
+import { listQueue } from "../../../../src/explain/queue/listing.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { DEMANDS_MAX, HOLDS_MAX, HOLDS_PER_TOP_ROLE_MAX } from "../../../../src/state/scheduling/limits.ts";
-import { listQueue } from "../../../../src/state/scheduling/reports/listing.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 
 it.each([

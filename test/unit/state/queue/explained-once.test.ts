@@ -1,7 +1,7 @@
 // A replica explains waiting work once for each shape and for all readers, with the same result.
 import { expect, it, onTestFinished, vi } from "vitest";
-import { shareExplanations } from "../../../../src/state/scheduling/explained-once.ts";
-import { reportDemand } from "../../../../src/state/scheduling/reports/demand-report.ts";
+import { reportDemand } from "../../../../src/explain/queue/demand-report.ts";
+import { shareExplanations } from "../../../../src/explain/queue/explained-once.ts";
 import { Search } from "../../../../src/state/scheduling/victims/search.ts";
 import { withOrigin } from "../../../../src/state/visibility/unfiltered.ts";
 import { FOREVER, Lab } from "./lab.ts";

@@ -2,8 +2,8 @@
 
 import { checkInvariants } from "../../../../simulations/checkers/state/check-invariants.ts";
 import { QueueWorld, workloadOfTask } from "../../../../simulations/worlds/queue/world.ts";
+import { listQueue, type QueueEntry } from "../../../../src/explain/queue/listing.ts";
 import type { Event } from "../../../../src/state/events.ts";
-import { listQueue, type QueueEntry } from "../../../../src/state/scheduling/reports/listing.ts";
 import type { QuickBehavior } from "../../../../src/testkit/quick/agent.ts";
 import { roleCommands } from "../../../../src/testkit/roles.ts";
 import type { RoleSpec } from "../../../../src/testkit/types.ts";

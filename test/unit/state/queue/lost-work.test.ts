@@ -1,6 +1,6 @@
 // Fair share lets tasks finish within their time limits, and counts the work that the others have lost.
 import { expect, test } from "vitest";
-import { explainDemand } from "../../../../src/state/scheduling/reports/explain.ts";
+import { explainDemand } from "../../../../src/explain/queue/explain.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 import { Lab } from "./lab.ts";
 

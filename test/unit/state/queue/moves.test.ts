@@ -1,9 +1,9 @@
 // The credit that a replacement gets for the task that it replaces, and its bounds.
 
 import { expect, test } from "vitest";
+import { MovePlanner } from "../../../../src/explain/queue/planned-moves.ts";
 import { asId, type RoleName, type TaskId } from "../../../../src/kernel/ids.ts";
 import { PLANNED_MOVES_WORK_MAX } from "../../../../src/state/scheduling/limits.ts";
-import { MovePlanner } from "../../../../src/state/scheduling/reports/planned-moves.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 
 /** The role "shop" runs "old" with 2 of 8 CPUs, and wants two more such tasks. Returns how many it is granted. */

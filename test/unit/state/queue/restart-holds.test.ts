@@ -2,12 +2,12 @@
 
 import { expect, test } from "vitest";
 import { scalarOf } from "../../../../src/allocator/index.ts";
+import { restartHoldReason } from "../../../../src/explain/queue/restart-holds.ts";
 import { queueView } from "../../../../src/history/index.ts";
 import { overview } from "../../../../src/history/views/overview.ts";
 import { type AgentId, asId, type RoleName } from "../../../../src/kernel/ids.ts";
 import type { LaunchGroup } from "../../../../src/state/commands.ts";
 import type { Request } from "../../../../src/state/scheduling/model.ts";
-import { restartHoldReason } from "../../../../src/state/scheduling/reports/restart-holds.ts";
 import {
   RESTART_CLAIM_MS,
   RESTART_HOLD_MS,

@@ -1,5 +1,6 @@
 // A test cluster with preemption on, and with helpers that play the frameworks, the agents and the leader's timer.
 import type { Resources } from "../../../../src/allocator/index.ts";
+import { explainDemand } from "../../../../src/explain/queue/explain.ts";
 import {
   type AgentId,
   asId,
@@ -13,7 +14,6 @@ import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import type { Offer, Task } from "../../../../src/state/model.ts";
 import type { Policy } from "../../../../src/state/policy.ts";
 import type { Demand, DemandVerdict, Request } from "../../../../src/state/scheduling/model.ts";
-import { explainDemand } from "../../../../src/state/scheduling/reports/explain.ts";
 import { Cluster, scalars, type TaskOverrides, taskSpec } from "./cluster.ts";
 
 type Amounts = Readonly<Record<string, number>>;

@@ -9,26 +9,25 @@
 //
 // A pool that adds machines for the work goes before all of these. If the master already preempts or holds resources for the work, that is the remedy. The rest are details.
 
-import { formatResources, type Resources } from "../../../allocator/index.ts";
-import { agentName } from "../../../kernel/agents/name.ts";
-import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
+import { formatResources, type Resources } from "../../allocator/index.ts";
+import { agentName } from "../../kernel/agents/name.ts";
+import type { FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import {
   type WaitReason,
   type WaitReasons,
   waitReason,
   withDetail,
   withRemedy,
-} from "../../../placement/reason.ts";
-import { WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
-import { usesRevocable } from "../../../placement/resources/revocable.ts";
-import type { ClusterState } from "../../model.ts";
-import { countLimitOf, exhaustedLimitOf } from "../../namespaces/launch-limits.ts";
-import { PoolReasons } from "../../pools/sizing/reasons.ts";
-import { unfilteredState } from "../../visibility/unfiltered.ts";
-import { avoidedBy, unusedGrantsOf } from "../demand/unused-grants.ts";
-import { REASON_WORK, REASONS_WORK_MAX } from "../limits.ts";
-import type { Demand } from "../model.ts";
-import { ANY_TASK, type Waiting } from "../shares/waiting.ts";
+} from "../../placement/reason.ts";
+import { WAIT_OR_ADD_AGENT } from "../../placement/refusal-text.ts";
+import { usesRevocable } from "../../placement/resources/revocable.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { countLimitOf, exhaustedLimitOf } from "../../state/namespaces/launch-limits.ts";
+import { avoidedBy, unusedGrantsOf } from "../../state/scheduling/demand/unused-grants.ts";
+import { REASON_WORK, REASONS_WORK_MAX } from "../../state/scheduling/limits.ts";
+import type { Demand } from "../../state/scheduling/model.ts";
+import { ANY_TASK, type Waiting } from "../../state/scheduling/shares/waiting.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import {
   agentReasons,
   areAllClosed,
@@ -38,6 +37,7 @@ import {
   type Work,
   withWithdrawnGpus,
 } from "./agent-reasons.ts";
+import { PoolReasons } from "./pool-reasons.ts";
 import { reportWait } from "./queue-report.ts";
 import type { WaitReport } from "./queue-report-model.ts";
 import { QueueView } from "./queue-view.ts";

@@ -1,46 +1,46 @@
 // Applies src/placement to all agents, and reports the deciding refusals.
 
-import { add, ConstraintCache, isPlain, type Resources, sum } from "../../../allocator/index.ts";
-import type { HostRef } from "../../../kernel/agents/name.ts";
-import { declaredName } from "../../../kernel/agents/name.ts";
-import type { Gate } from "../../../kernel/agents/oversubscription.ts";
-import { POOL_MACHINE_ATTRIBUTE } from "../../../kernel/agents/pools.ts";
-import { isKubernetes } from "../../../kernel/built-in/frameworks.ts";
-import { asId, type FrameworkId } from "../../../kernel/ids.ts";
-import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../kernel/network-names.ts";
-import { matchRegex } from "../../../placement/constraints/regex.ts";
-import { locationOf, type Site } from "../../../placement/feasible.ts";
-import { fullReserveOf } from "../../../placement/gpu-reserve.ts";
-import type { Needs } from "../../../placement/needs.ts";
-import { type Candidate, findObstacles, type Obstacle, obstacleOn } from "../../../placement/obstacle.ts";
+import { add, ConstraintCache, isPlain, type Resources, sum } from "../../allocator/index.ts";
+import type { HostRef } from "../../kernel/agents/name.ts";
+import { declaredName } from "../../kernel/agents/name.ts";
+import type { Gate } from "../../kernel/agents/oversubscription.ts";
+import { POOL_MACHINE_ATTRIBUTE } from "../../kernel/agents/pools.ts";
+import { isKubernetes } from "../../kernel/built-in/frameworks.ts";
+import { asId, type FrameworkId } from "../../kernel/ids.ts";
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.ts";
+import { matchRegex } from "../../placement/constraints/regex.ts";
+import { locationOf, type Site } from "../../placement/feasible.ts";
+import { fullReserveOf } from "../../placement/gpu-reserve.ts";
+import type { Needs } from "../../placement/needs.ts";
+import { type Candidate, findObstacles, type Obstacle, obstacleOn } from "../../placement/obstacle.ts";
 import {
   type AbsentAgent,
   absenceText,
   type ReasonFacts,
   type WaitReason,
   waitReason,
-} from "../../../placement/reason.ts";
-import type { Refusal } from "../../../placement/refusal.ts";
-import type { Explanation } from "../../../placement/refusal-text.ts";
+} from "../../placement/reason.ts";
+import type { Refusal } from "../../placement/refusal.ts";
+import type { Explanation } from "../../placement/refusal-text.ts";
 import {
   explainObstacle,
   NO_NODE_MATCHES,
   refusalText,
   ruleText,
   unmetText,
-} from "../../../placement/refusal-text.ts";
-import { traitsOfResource } from "../../../placement/resources/metadata.ts";
-import { canBeRevocable, usesRevocable } from "../../../placement/resources/revocable.ts";
-import { countIn } from "../../../placement/room.ts";
-import { agentTotal, revocableTotal } from "../../agent-resources.ts";
-import { gpuConditions } from "../../health/gpus.ts";
-import { frameworkOf, nameOfAgent } from "../../lookups.ts";
-import type { ClusterState } from "../../model.ts";
-import { offersOn, unusedIn } from "../../placement/gpu-offers.ts";
-import { siteOf } from "../../placement/sites.ts";
-import { DemandFit } from "../demand/fit.ts";
-import { GPU_AGENTS_NAMED_MAX } from "../limits.ts";
-import type { Demand } from "../model.ts";
+} from "../../placement/refusal-text.ts";
+import { traitsOfResource } from "../../placement/resources/metadata.ts";
+import { canBeRevocable, usesRevocable } from "../../placement/resources/revocable.ts";
+import { countIn } from "../../placement/room.ts";
+import { agentTotal, revocableTotal } from "../../state/agent-resources.ts";
+import { gpuConditions } from "../../state/health/gpus.ts";
+import { frameworkOf, nameOfAgent } from "../../state/lookups.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { offersOn, unusedIn } from "../../state/placement/gpu-offers.ts";
+import { siteOf } from "../../state/placement/sites.ts";
+import { DemandFit } from "../../state/scheduling/demand/fit.ts";
+import { GPU_AGENTS_NAMED_MAX } from "../../state/scheduling/limits.ts";
+import type { Demand } from "../../state/scheduling/model.ts";
 import { revocableShortage } from "./revocable-reasons.ts";
 
 /** Waiting tasks of one kind, or those of a dry run. */

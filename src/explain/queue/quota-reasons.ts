@@ -1,16 +1,16 @@
 // Reports the quota that keeps work waiting: its own limit, or the guarantees of other roles.
 
-import { isInRoleSubtree, scalarOf } from "../../../allocator/index.ts";
-import { shareNote } from "../../../kernel/quota-messages.ts";
-import { type WaitReason, waitReason } from "../../../placement/reason.ts";
-import { amountText, sentenceOf } from "../../../placement/refusal-text.ts";
-import { multiply } from "../../../placement/resources/resources.ts";
-import type { ClusterState } from "../../model.ts";
-import { findReachedLimit, mostOnOneAgent, type ReachedLimit } from "../../namespaces/share.ts";
-import { visibleRoleName } from "../../visibility/hidden-roles.ts";
-import { moveCreditOf } from "../restarts/moves.ts";
-import type { Claimant } from "../shares/claimant.ts";
-import { unsatisfied } from "../shares/shares.ts";
+import { isInRoleSubtree, scalarOf } from "../../allocator/index.ts";
+import { shareNote } from "../../kernel/quota-messages.ts";
+import { type WaitReason, waitReason } from "../../placement/reason.ts";
+import { amountText, sentenceOf } from "../../placement/refusal-text.ts";
+import { multiply } from "../../placement/resources/resources.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { findReachedLimit, mostOnOneAgent, type ReachedLimit } from "../../state/namespaces/share.ts";
+import { moveCreditOf } from "../../state/scheduling/restarts/moves.ts";
+import type { Claimant } from "../../state/scheduling/shares/claimant.ts";
+import { unsatisfied } from "../../state/scheduling/shares/shares.ts";
+import { visibleRoleName } from "../../state/visibility/hidden-roles.ts";
 import type { Work } from "./agent-reasons.ts";
 import { borrowingExplanation } from "./report-text.ts";
 

@@ -1,15 +1,15 @@
 // Predicts where the replacements of running tasks would start, with the search of the scheduling pass. Each move sees the
 // room and the victims of the earlier ones.
 
-import type { AgentId } from "../../../kernel/ids.ts";
-import type { ClusterState, Task } from "../../model.ts";
-import { siteOf } from "../../placement/sites.ts";
-import { unfilteredState } from "../../visibility/unfiltered.ts";
-import { PLANNED_MOVES_WORK_MAX } from "../limits.ts";
-import { quotaUsedBy } from "../restarts/moves.ts";
-import type { Claimant } from "../shares/claimant.ts";
-import type { Waiting } from "../shares/waiting.ts";
-import { taskCount } from "../victims/victims.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import { siteOf } from "../../state/placement/sites.ts";
+import { PLANNED_MOVES_WORK_MAX } from "../../state/scheduling/limits.ts";
+import { quotaUsedBy } from "../../state/scheduling/restarts/moves.ts";
+import type { Claimant } from "../../state/scheduling/shares/claimant.ts";
+import type { Waiting } from "../../state/scheduling/shares/waiting.ts";
+import { taskCount } from "../../state/scheduling/victims/victims.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { agentReasons, type Work } from "./agent-reasons.ts";
 import { QueueView } from "./queue-view.ts";
 import { guaranteeReason, limitReason } from "./quota-reasons.ts";

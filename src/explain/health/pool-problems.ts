@@ -1,16 +1,16 @@
 // What keeps a pool from growing or from returning its machines.
 
-import type { Millis } from "../../../kernel/ids.ts";
-import { listNames } from "../../../kernel/text/list-names.ts";
-import { timeText } from "../../../placement/refusal-text.ts";
-import type { ClusterState } from "../../model.ts";
-import { unfilteredState } from "../../visibility/unfiltered.ts";
-import { toWallTime } from "../../wall-time.ts";
-import type { Pool } from "../types.ts";
-import { POOL_PROBLEM_MS } from "./limits.ts";
-import { noRunnerText, sizingOf } from "./machines.ts";
-import { type Life, livesOf, STATES } from "./states.ts";
-import type { PoolBackoff } from "./types.ts";
+import type { Millis } from "../../kernel/ids.ts";
+import { listNames } from "../../kernel/text/list-names.ts";
+import { timeText } from "../../placement/refusal-text.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { POOL_PROBLEM_MS } from "../../state/pools/sizing/limits.ts";
+import { noRunnerText, sizingOf } from "../../state/pools/sizing/machines.ts";
+import { type Life, livesOf, STATES } from "../../state/pools/sizing/states.ts";
+import type { PoolBackoff } from "../../state/pools/sizing/types.ts";
+import type { Pool } from "../../state/pools/types.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 
 /** @param wallMs the current time, which may be long after the latest entry of an idle cluster */
 export function sizingProblems(state: ClusterState, pool: Pool, wallMs: number): readonly string[] {

@@ -1,9 +1,9 @@
 // A copy of the state for a forecast. It has its own copy of what launches, allocation and the queue change, and shares
 // the rest, including the records of the tasks that already run.
-import type { AllocatorState } from "../../../allocator/index.ts";
-import { copyClient, copyFrameworkEntry, copyRole } from "../../checkpoint/copy.ts";
-import { removeOffers } from "../../evolve/offers.ts";
-import type { ClusterState } from "../../model.ts";
+import type { AllocatorState } from "../../allocator/index.ts";
+import { copyClient, copyFrameworkEntry, copyRole } from "../../state/checkpoint/copy.ts";
+import { removeOffers } from "../../state/evolve/offers.ts";
+import type { ClusterState } from "../../state/model.ts";
 
 /** The copy has no offers and no filters. It has no accounting either, because any event would advance the real ledger. */
 export function scratchCopy({ ledger: _, ...state }: ClusterState): ClusterState {

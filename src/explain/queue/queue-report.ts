@@ -1,13 +1,13 @@
 // Words the place of a demand in the queue. The state may be filtered, and the report names only what its user may view.
 
-import type { Millis } from "../../../kernel/ids.ts";
-import { timeText } from "../../../placement/refusal-text.ts";
-import { nameOfAgent } from "../../lookups.ts";
-import type { ClusterState } from "../../model.ts";
-import { canViewWork, type NamedWork } from "../../visibility/unfiltered.ts";
-import { toWallTime } from "../../wall-time.ts";
-import type { QueueHold } from "../queue-model.ts";
-import type { Waiting } from "../shares/waiting.ts";
+import type { Millis } from "../../kernel/ids.ts";
+import { timeText } from "../../placement/refusal-text.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
+import type { ClusterState } from "../../state/model.ts";
+import type { QueueHold } from "../../state/scheduling/queue-model.ts";
+import type { Waiting } from "../../state/scheduling/shares/waiting.ts";
+import { canViewWork, type NamedWork } from "../../state/visibility/unfiltered.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 import type { WaitReport } from "./queue-report-model.ts";
 import type { QueueStatus, QueueView } from "./queue-view.ts";
 

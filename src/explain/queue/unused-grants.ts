@@ -1,13 +1,13 @@
 // Describes a demand's unused grants, for the list of problems and for the reason of its wait.
 
-import { asMillis } from "../../../kernel/ids.ts";
-import { minOf } from "../../../kernel/lists.ts";
-import { timeText } from "../../../placement/refusal-text.ts";
-import { nameOfAgent } from "../../lookups.ts";
-import type { ClusterState } from "../../model.ts";
-import { toWallTime } from "../../wall-time.ts";
-import { avoidedUntil } from "../demand/unused-grants.ts";
-import type { UnusedGrant } from "../model.ts";
+import { asMillis } from "../../kernel/ids.ts";
+import { minOf } from "../../kernel/lists.ts";
+import { timeText } from "../../placement/refusal-text.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { avoidedUntil } from "../../state/scheduling/demand/unused-grants.ts";
+import type { UnusedGrant } from "../../state/scheduling/model.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 
 const VERBS = {
   declined: "declined",

@@ -1,17 +1,17 @@
 // Reports why a revocable task waits.
 
-import { revocablePercentOf } from "../../../access/maxima.ts";
-import { GATES, type Gate } from "../../../kernel/agents/oversubscription.ts";
-import { formatCount } from "../../../kernel/text/format-count.ts";
-import type { Needs } from "../../../placement/needs.ts";
-import { type WaitReason, waitReason } from "../../../placement/reason.ts";
-import type { Refusal } from "../../../placement/refusal.ts";
-import { amountText, type Explanation } from "../../../placement/refusal-text.ts";
-import { usesRevocable } from "../../../placement/resources/revocable.ts";
-import type { ClusterState } from "../../model.ts";
-import { topLevelRole } from "../../namespaces/held.ts";
-import { countLimitOf } from "../../namespaces/launch-limits.ts";
-import { ANY_TASK } from "../shares/waiting.ts";
+import { revocablePercentOf } from "../../access/maxima.ts";
+import { GATES, type Gate } from "../../kernel/agents/oversubscription.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
+import type { Needs } from "../../placement/needs.ts";
+import { type WaitReason, waitReason } from "../../placement/reason.ts";
+import type { Refusal } from "../../placement/refusal.ts";
+import { amountText, type Explanation } from "../../placement/refusal-text.ts";
+import { usesRevocable } from "../../placement/resources/revocable.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { topLevelRole } from "../../state/namespaces/held.ts";
+import { countLimitOf } from "../../state/namespaces/launch-limits.ts";
+import { ANY_TASK } from "../../state/scheduling/shares/waiting.ts";
 
 type Shortage = Extract<Refusal, { kind: "resource" }>;
 

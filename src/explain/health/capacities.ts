@@ -4,10 +4,10 @@ import { limitName, type MaximumName, raiseHint } from "../../access/maxima.ts";
 import type { Namespace } from "../../access/namespaces.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import { namespaceOwner } from "../../kernel/namespaced-names.ts";
-import { countWeights } from "../decide/weights.ts";
-import { isLongExpired } from "../evolve/certificates.ts";
-import { imagesOf } from "../images/catalog.ts";
-import { OWNER_IMAGES_MAX } from "../images/limits.ts";
+import { countWeights } from "../../state/decide/weights.ts";
+import { isLongExpired } from "../../state/evolve/certificates.ts";
+import { imagesOf } from "../../state/images/catalog.ts";
+import { OWNER_IMAGES_MAX } from "../../state/images/limits.ts";
 import {
   AGENTS_MAX,
   CERTIFICATES_REVOKED_MAX,
@@ -18,19 +18,23 @@ import {
   STORES_MAX,
   TOKENS_MAX,
   WEIGHTS_MAX,
-} from "../limits.ts";
-import type { ClusterState } from "../model.ts";
-import { NAMESPACE_VOLUMES_MAX } from "../named-volumes/limits.ts";
-import { NAMED_VOLUMES_MAX } from "../named-volumes/model.ts";
-import { countVolumes } from "../named-volumes/namespaces.ts";
-import { ADDRESSES_REMEDY } from "../namespaces/launch-limits.ts";
-import { CONFINED_PRINCIPALS_MAX, NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "../namespaces/limits.ts";
-import { usageOf } from "../namespaces/used.ts";
-import { virtualAddressesMax } from "../network/collection.ts";
-import { NAMED_NETWORKS_MAX, NAMESPACE_NETWORKS_MAX } from "../network/limits.ts";
-import { subnetCount } from "../network/subnets.ts";
-import { countNetworks } from "../network/usage.ts";
-import { charactersOf } from "../stores.ts";
+} from "../../state/limits.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { NAMESPACE_VOLUMES_MAX } from "../../state/named-volumes/limits.ts";
+import { NAMED_VOLUMES_MAX } from "../../state/named-volumes/model.ts";
+import { countVolumes } from "../../state/named-volumes/namespaces.ts";
+import { ADDRESSES_REMEDY } from "../../state/namespaces/launch-limits.ts";
+import {
+  CONFINED_PRINCIPALS_MAX,
+  NAMESPACE_MEMBERS_MAX,
+  NAMESPACES_MAX,
+} from "../../state/namespaces/limits.ts";
+import { usageOf } from "../../state/namespaces/used.ts";
+import { virtualAddressesMax } from "../../state/network/collection.ts";
+import { NAMED_NETWORKS_MAX, NAMESPACE_NETWORKS_MAX } from "../../state/network/limits.ts";
+import { subnetCount } from "../../state/network/subnets.ts";
+import { countNetworks } from "../../state/network/usage.ts";
+import { charactersOf } from "../../state/stores.ts";
 
 export interface Capacity {
   readonly limit: string;

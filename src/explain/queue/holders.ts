@@ -1,20 +1,20 @@
 // Names the workloads that use what a waiting task lacks, as far as the user may view them.
 
-import { isInRoleSubtree } from "../../../allocator/index.ts";
-import { type AgentId, asId, compareText, type RoleName } from "../../../kernel/ids.ts";
-import { formatCount } from "../../../kernel/text/format-count.ts";
-import { obstacleOn } from "../../../placement/obstacle.ts";
-import type { WaitReason, WaitReasons } from "../../../placement/reason.ts";
-import { amountText } from "../../../placement/refusal-text.ts";
-import { regularScalarOf } from "../../../placement/resources/revocable.ts";
-import { workloadOf } from "../../declarations/workloads.ts";
-import { agentOf, findTask, frameworkOf, taskOf } from "../../lookups.ts";
-import type { ClusterState, Task } from "../../model.ts";
-import { pairsOf } from "../../pairs.ts";
-import { unfilteredState } from "../../visibility/unfiltered.ts";
-import { agentsUsedBy } from "../holds/plan.ts";
-import { HOLDER_TASKS_READ_MAX } from "../limits.ts";
-import { topOf } from "../shares/shares.ts";
+import { isInRoleSubtree } from "../../allocator/index.ts";
+import { type AgentId, asId, compareText, type RoleName } from "../../kernel/ids.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
+import { obstacleOn } from "../../placement/obstacle.ts";
+import type { WaitReason, WaitReasons } from "../../placement/reason.ts";
+import { amountText } from "../../placement/refusal-text.ts";
+import { regularScalarOf } from "../../placement/resources/revocable.ts";
+import { workloadOf } from "../../state/declarations/workloads.ts";
+import { agentOf, findTask, frameworkOf, taskOf } from "../../state/lookups.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import { pairsOf } from "../../state/pairs.ts";
+import { agentsUsedBy } from "../../state/scheduling/holds/plan.ts";
+import { HOLDER_TASKS_READ_MAX } from "../../state/scheduling/limits.ts";
+import { topOf } from "../../state/scheduling/shares/shares.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { candidatesOf, contextOf, type Work } from "./agent-reasons.ts";
 
 const NAMED_MAX = 3;

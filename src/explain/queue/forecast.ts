@@ -13,32 +13,37 @@ import {
   revive,
   suppress,
   without,
-} from "../../../allocator/index.ts";
-import { heapPop, heapPush } from "../../../kernel/heap.ts";
-import { type AgentId, asId, asWallMillis, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
-import { labelsOf } from "../../accounting/consumers.ts";
-import type { Event } from "../../events.ts";
-import { newTask } from "../../evolve/tasks.ts";
-import { evolve } from "../../evolve.ts";
-import { after, agentOf, frameworkOf } from "../../lookups.ts";
-import type { ClusterState, Task } from "../../model.ts";
-import { deletePair, setPair } from "../../pairs.ts";
-import { allocateOptions } from "../../requirements.ts";
-import { toWallTime } from "../../wall-time.ts";
-import { assignPreemptions } from "../demand/demands.ts";
-import { DemandFit } from "../demand/fit.ts";
-import { applyTerms } from "../demand/terms.ts";
-import { AGENTS_PER_WORK, FORECAST_STEPS_MIN, FORECAST_WORK_MAX, RIVALRY_MS } from "../limits.ts";
-import { reduceDemand } from "../log/evolve.ts";
-import type { Demand, Preemption } from "../model.ts";
-import { decideSchedulingPass } from "../pass.ts";
-import { deleteRestartHold } from "../restarts/hold-index.ts";
-import { demandNameOf } from "../restarts/lookups.ts";
-import { SearchSchedule } from "../schedule.ts";
-import { contestOptions } from "../shares/contest.ts";
-import { RecentUsage, userOf } from "../shares/recent-usage.ts";
-import { indexTask } from "../shares/task-index.ts";
-import { type Waiting, waitingKey } from "../shares/waiting.ts";
+} from "../../allocator/index.ts";
+import { heapPop, heapPush } from "../../kernel/heap.ts";
+import { type AgentId, asId, asWallMillis, type FrameworkId, type Millis } from "../../kernel/ids.ts";
+import { labelsOf } from "../../state/accounting/consumers.ts";
+import type { Event } from "../../state/events.ts";
+import { newTask } from "../../state/evolve/tasks.ts";
+import { evolve } from "../../state/evolve.ts";
+import { after, agentOf, frameworkOf } from "../../state/lookups.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import { deletePair, setPair } from "../../state/pairs.ts";
+import { allocateOptions } from "../../state/requirements.ts";
+import { assignPreemptions } from "../../state/scheduling/demand/demands.ts";
+import { DemandFit } from "../../state/scheduling/demand/fit.ts";
+import { applyTerms } from "../../state/scheduling/demand/terms.ts";
+import {
+  AGENTS_PER_WORK,
+  FORECAST_STEPS_MIN,
+  FORECAST_WORK_MAX,
+  RIVALRY_MS,
+} from "../../state/scheduling/limits.ts";
+import { reduceDemand } from "../../state/scheduling/log/evolve.ts";
+import type { Demand, Preemption } from "../../state/scheduling/model.ts";
+import { decideSchedulingPass } from "../../state/scheduling/pass.ts";
+import { deleteRestartHold } from "../../state/scheduling/restarts/hold-index.ts";
+import { demandNameOf } from "../../state/scheduling/restarts/lookups.ts";
+import { SearchSchedule } from "../../state/scheduling/schedule.ts";
+import { contestOptions } from "../../state/scheduling/shares/contest.ts";
+import { RecentUsage, userOf } from "../../state/scheduling/shares/recent-usage.ts";
+import { indexTask } from "../../state/scheduling/shares/task-index.ts";
+import { type Waiting, waitingKey } from "../../state/scheduling/shares/waiting.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 import { scratchCopy } from "./scratch.ts";
 
 /** The work of considering a demand, apart from its agents, and of launching a task. */

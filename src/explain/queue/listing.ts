@@ -1,15 +1,15 @@
 // Lists the waiting work in order, with the reason and the estimated start of each. It is pure and its work is bounded. It
 // is too slow for the leader's thread, so call it on a replica of the state.
-import type { Resources } from "../../../allocator/index.ts";
-import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
-import { partition } from "../../../kernel/lists.ts";
-import type { WaitReason } from "../../../placement/reason.ts";
-import { usesRevocable } from "../../../placement/resources/revocable.ts";
-import type { ClusterState } from "../../model.ts";
-import { countLimitOf } from "../../namespaces/launch-limits.ts";
-import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
-import { toWallTime } from "../../wall-time.ts";
-import { waitOf } from "../demand/waits.ts";
+import type { Resources } from "../../allocator/index.ts";
+import type { FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import { partition } from "../../kernel/lists.ts";
+import type { WaitReason } from "../../placement/reason.ts";
+import { usesRevocable } from "../../placement/resources/revocable.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { countLimitOf } from "../../state/namespaces/launch-limits.ts";
+import { waitOf } from "../../state/scheduling/demand/waits.ts";
+import { canViewWork, unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 import { Explainer } from "./explainer.ts";
 import { forecastStarts } from "./forecast.ts";
 import type { WaitReport } from "./queue-report-model.ts";

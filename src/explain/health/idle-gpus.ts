@@ -1,7 +1,7 @@
 // The running tasks that have left GPUs idle for an hour, as their agents have reported.
 import { IDLE_GPUS_LABEL } from "../../kernel/declarations/idle-gpus.ts";
-import { labelValue } from "../declarations/oom-kills.ts";
-import type { ClusterState } from "../model.ts";
+import { labelValue } from "../../state/declarations/oom-kills.ts";
+import type { ClusterState } from "../../state/model.ts";
 
 /** Reads only the tasks of connected agents with GPUs. */
 export function idleGpuTasks({ agents, allocator, frameworks }: ClusterState) {

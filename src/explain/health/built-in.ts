@@ -1,9 +1,9 @@
 // Whether the frameworks of `tepui services` are connected, for the problem list and the metrics. No decision uses it.
 
 import { builtInKindOf, KUBERNETES_STORE, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
-import type { ClusterState, Framework, FrameworkSpec } from "../model.ts";
-import { objectsIn } from "./objects.ts";
-import { builtInPrincipalOf, isBuiltInFramework } from "./principal.ts";
+import { objectsIn } from "../../state/built-in/objects.ts";
+import { builtInPrincipalOf, isBuiltInFramework } from "../../state/built-in/principal.ts";
+import type { ClusterState, Framework, FrameworkSpec } from "../../state/model.ts";
 
 export interface BuiltInFramework {
   readonly framework: Framework;

@@ -1,21 +1,21 @@
 // Finds out why a demand waits in the queue, with the code that decides it.
 
-import { ConstraintCache } from "../../../allocator/index.ts";
-import { type AgentId, asWallMillis, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
-import type { ClusterState } from "../../model.ts";
-import { toWallTime } from "../../wall-time.ts";
-import { assignPreemptions, backoffOf, unitOf } from "../demand/demands.ts";
-import { ExplainedOnce } from "../explained-once.ts";
-import { Holds } from "../holds/holds.ts";
-import type { Demand } from "../model.ts";
-import type { QueueHold } from "../queue-model.ts";
-import type { RestartHold } from "../restarts/model.ts";
-import { queueShares } from "../shares/claims.ts";
-import { type Shares, topOf } from "../shares/shares.ts";
-import { toWaiting, type Waiting, waitingDemands } from "../shares/waiting.ts";
-import type { Withheld } from "../shares/withheld.ts";
-import { findRoom, fittingTasks } from "../victims/room.ts";
-import { Search } from "../victims/search.ts";
+import { ConstraintCache } from "../../allocator/index.ts";
+import { type AgentId, asWallMillis, type FrameworkId, type Millis } from "../../kernel/ids.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { assignPreemptions, backoffOf, unitOf } from "../../state/scheduling/demand/demands.ts";
+import { Holds } from "../../state/scheduling/holds/holds.ts";
+import type { Demand } from "../../state/scheduling/model.ts";
+import type { QueueHold } from "../../state/scheduling/queue-model.ts";
+import type { RestartHold } from "../../state/scheduling/restarts/model.ts";
+import { queueShares } from "../../state/scheduling/shares/claims.ts";
+import { type Shares, topOf } from "../../state/scheduling/shares/shares.ts";
+import { toWaiting, type Waiting, waitingDemands } from "../../state/scheduling/shares/waiting.ts";
+import type { Withheld } from "../../state/scheduling/shares/withheld.ts";
+import { findRoom, fittingTasks } from "../../state/scheduling/victims/room.ts";
+import { Search } from "../../state/scheduling/victims/search.ts";
+import { toWallTime } from "../../state/wall-time.ts";
+import { ExplainedOnce } from "./explained-once.ts";
 
 export type QueueStatus =
   /** Resources are being freed or offered for it, or it only awaits an ordinary offer. */

@@ -1,7 +1,7 @@
 // Lets all readers of a replica share the slow parts of explaining waiting work. They are computed on the whole state, before any
 // filtering by rights, and are retained only until the next event, so no explanation is older than its state.
-import type { ClusterState } from "../model.ts";
-import { SHARED_EXPLANATIONS_MAX } from "./limits.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { SHARED_EXPLANATIONS_MAX } from "../../state/scheduling/limits.ts";
 
 const SHARED = new WeakSet<ClusterState>();
 

@@ -1,7 +1,7 @@
 // The wording of preemption reports. Reports include it, so that the CLI and the web UI show the same text.
-import { shownName } from "../../../kernel/agents/name.ts";
-import { type Explanation, sentenceOf, timeText } from "../../../placement/refusal-text.ts";
-import type { Protection } from "../model.ts";
+import { shownName } from "../../kernel/agents/name.ts";
+import { type Explanation, sentenceOf, timeText } from "../../placement/refusal-text.ts";
+import type { Protection } from "../../state/scheduling/model.ts";
 import type {
   DemandReport,
   ProgressReport,

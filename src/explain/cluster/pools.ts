@@ -3,19 +3,19 @@
 import { formatResources } from "../../allocator/index.ts";
 import { POOL_MACHINE_ATTRIBUTE, type PoolInfo, type PoolMachineInfo } from "../../kernel/agents/pools.ts";
 import { asMillis, type Millis } from "../../kernel/ids.ts";
-import { exclusionOf } from "../drains/queries.ts";
-import type { Agent, ClusterState } from "../model.ts";
-import { unfilteredState } from "../visibility/unfiltered.ts";
-import { toWallTime } from "../wall-time.ts";
-import { agentsOfPool, poolFigures } from "./queries.ts";
-import type { KeepReason } from "./sizing/keep-reason.ts";
-import { keepReasonsOf } from "./sizing/kept-machines.ts";
-import { MACHINE_BOOT_MS_DEFAULT, MACHINE_IDLE_MS_DEFAULT } from "./sizing/limits.ts";
-import { sizedPools, sizingOf } from "./sizing/machines.ts";
-import { sizingProblems } from "./sizing/problems.ts";
-import { type Life, livesOf, STATES } from "./sizing/states.ts";
-import { MACHINE_STATES_SINCE } from "./sizing/types.ts";
-import type { Pool } from "./types.ts";
+import { exclusionOf } from "../../state/drains/queries.ts";
+import type { Agent, ClusterState } from "../../state/model.ts";
+import { agentsOfPool, poolFigures } from "../../state/pools/queries.ts";
+import type { KeepReason } from "../../state/pools/sizing/keep-reason.ts";
+import { MACHINE_BOOT_MS_DEFAULT, MACHINE_IDLE_MS_DEFAULT } from "../../state/pools/sizing/limits.ts";
+import { sizedPools, sizingOf } from "../../state/pools/sizing/machines.ts";
+import { type Life, livesOf, STATES } from "../../state/pools/sizing/states.ts";
+import { MACHINE_STATES_SINCE } from "../../state/pools/sizing/types.ts";
+import type { Pool } from "../../state/pools/types.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { toWallTime } from "../../state/wall-time.ts";
+import { keepReasonsOf } from "../health/kept-machines.ts";
+import { sizingProblems } from "../health/pool-problems.ts";
 
 /** By the machine's name. */
 type KeepReasonTexts = ReadonlyMap<string, string>;

@@ -1,12 +1,12 @@
 // Adds the verdict of preemption to the reason for a wait. The verdict costs a search for victims, so it never decides.
 
-import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
-import { type WaitReasons, withDetail } from "../../../placement/reason.ts";
-import type { ClusterState } from "../../model.ts";
-import { findReachedLimit } from "../../namespaces/share.ts";
-import { unfilteredState } from "../../visibility/unfiltered.ts";
-import type { Demand } from "../model.ts";
-import { moveCreditOf } from "../restarts/moves.ts";
+import type { FrameworkId, Millis } from "../../kernel/ids.ts";
+import { type WaitReasons, withDetail } from "../../placement/reason.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { findReachedLimit } from "../../state/namespaces/share.ts";
+import type { Demand } from "../../state/scheduling/model.ts";
+import { moveCreditOf } from "../../state/scheduling/restarts/moves.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { explainDemand } from "./explain.ts";
 import { Explainer, preemptionReason } from "./explainer.ts";
 import { reportProgress, reportVerdict } from "./report.ts";

@@ -1,23 +1,29 @@
 // Tells what the pools do for waiting work, or why they do nothing. It runs the plan with which the leader decides.
 
-import type { Millis } from "../../../kernel/ids.ts";
-import { formatCount } from "../../../kernel/text/format-count.ts";
-import { matchRegex } from "../../../placement/constraints/regex.ts";
-import { type WaitReason, waitReason } from "../../../placement/reason.ts";
-import { refusalText } from "../../../placement/refusal-text.ts";
-import { countIn } from "../../../placement/room.ts";
-import type { ClusterState } from "../../model.ts";
-import { siteOf } from "../../placement/sites.ts";
-import type { Work } from "../../scheduling/reports/agent-reasons.ts";
-import { toWallTime } from "../../wall-time.ts";
-import type { Pool } from "../types.ts";
-import type { Supply } from "./bins.ts";
-import { plan } from "./decide.ts";
-import { ORDER_WAIT_MS } from "./limits.ts";
-import { isBackingOff, noRunnerText, runnerObstacle, sizedPools, sizingOf } from "./machines.ts";
-import type { Outcome, Packing } from "./packing.ts";
-import { backoffText } from "./problems.ts";
-import { checkTemplate, templateOf } from "./template.ts";
+import type { Millis } from "../../kernel/ids.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
+import { matchRegex } from "../../placement/constraints/regex.ts";
+import { type WaitReason, waitReason } from "../../placement/reason.ts";
+import { refusalText } from "../../placement/refusal-text.ts";
+import { countIn } from "../../placement/room.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { siteOf } from "../../state/placement/sites.ts";
+import type { Supply } from "../../state/pools/sizing/bins.ts";
+import { plan } from "../../state/pools/sizing/decide.ts";
+import { ORDER_WAIT_MS } from "../../state/pools/sizing/limits.ts";
+import {
+  isBackingOff,
+  noRunnerText,
+  runnerObstacle,
+  sizedPools,
+  sizingOf,
+} from "../../state/pools/sizing/machines.ts";
+import type { Outcome, Packing } from "../../state/pools/sizing/packing.ts";
+import { checkTemplate, templateOf } from "../../state/pools/sizing/template.ts";
+import type { Pool } from "../../state/pools/types.ts";
+import { toWallTime } from "../../state/wall-time.ts";
+import { backoffText } from "../health/pool-problems.ts";
+import type { Work } from "./agent-reasons.ts";
 
 type Status = Extract<WaitReason, { kind: "pool" }>["status"];
 

@@ -1,18 +1,18 @@
 // Explains what preemption does for a demand, with the code that decides it.
 
-import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
-import { usesRevocable } from "../../../placement/resources/revocable.ts";
-import type { ClusterState } from "../../model.ts";
-import { assignPreemptions, backoffOf, unitOf } from "../demand/demands.ts";
-import { launchBackoffOf } from "../demand/failed-launches.ts";
-import { ExplainedOnce } from "../explained-once.ts";
-import type { Demand, DemandVerdict, Protection } from "../model.ts";
-import type { Waiting } from "../shares/waiting.ts";
-import type { Withheld } from "../shares/withheld.ts";
-import { toVictims } from "../victims/candidates.ts";
-import { searchKeyOf } from "../victims/misses.ts";
-import { findRoom } from "../victims/room.ts";
-import type { Search } from "../victims/search.ts";
+import type { FrameworkId, Millis } from "../../kernel/ids.ts";
+import { usesRevocable } from "../../placement/resources/revocable.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { assignPreemptions, backoffOf, unitOf } from "../../state/scheduling/demand/demands.ts";
+import { launchBackoffOf } from "../../state/scheduling/demand/failed-launches.ts";
+import type { Demand, DemandVerdict, Protection } from "../../state/scheduling/model.ts";
+import type { Waiting } from "../../state/scheduling/shares/waiting.ts";
+import type { Withheld } from "../../state/scheduling/shares/withheld.ts";
+import { toVictims } from "../../state/scheduling/victims/candidates.ts";
+import { searchKeyOf } from "../../state/scheduling/victims/misses.ts";
+import { findRoom } from "../../state/scheduling/victims/room.ts";
+import type { Search } from "../../state/scheduling/victims/search.ts";
+import { ExplainedOnce } from "./explained-once.ts";
 import { QueueView } from "./queue-view.ts";
 
 const VERDICTS = new ExplainedOnce<string | Waiting, DemandVerdict>();

@@ -1,17 +1,17 @@
 // Both sides of preemption as `tepui why` reports them: what the master does for a demand, and why a task is a victim.
 // The functions take a state that may be filtered, and name only what its user may view.
 
-import { sum } from "../../../allocator/index.ts";
-import { agentNames } from "../../../kernel/agents/name.ts";
-import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
-import { findTask } from "../../lookups.ts";
-import type { ClusterState, Task } from "../../model.ts";
-import { visibleRoleName } from "../../visibility/hidden-roles.ts";
-import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
-import { toWallTime } from "../../wall-time.ts";
-import { assignPreemptions } from "../demand/demands.ts";
-import { preemptionMessage } from "../grants/status.ts";
-import type { Demand, DemandVerdict, Preemption, Victim } from "../model.ts";
+import { sum } from "../../allocator/index.ts";
+import { agentNames } from "../../kernel/agents/name.ts";
+import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
+import { findTask } from "../../state/lookups.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import { assignPreemptions } from "../../state/scheduling/demand/demands.ts";
+import { preemptionMessage } from "../../state/scheduling/grants/status.ts";
+import type { Demand, DemandVerdict, Preemption, Victim } from "../../state/scheduling/model.ts";
+import { visibleRoleName } from "../../state/visibility/hidden-roles.ts";
+import { canViewWork, unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 import type { DemandReport, HoldReport, VerdictReport, VictimReport, VictimsReport } from "./report-model.ts";
 
 /** The demands that one response explains. Each costs a search for victims. */

@@ -1,11 +1,11 @@
 // The preemption parts of the report of `tepui why`.
 
-import type { Resources } from "../../../allocator/index.ts";
-import type { AgentNames } from "../../../kernel/agents/name.ts";
-import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
-import type { WaitReason } from "../../../placement/reason.ts";
-import type { ReachedLimit } from "../../namespaces/share.ts";
-import type { Demand, DemandVerdict, Preemption, Reason } from "../model.ts";
+import type { Resources } from "../../allocator/index.ts";
+import type { AgentNames } from "../../kernel/agents/name.ts";
+import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../kernel/ids.ts";
+import type { WaitReason } from "../../placement/reason.ts";
+import type { ReachedLimit } from "../../state/namespaces/share.ts";
+import type { Demand, DemandVerdict, Preemption, Reason } from "../../state/scheduling/model.ts";
 import type { WaitReport } from "./queue-report-model.ts";
 
 export interface DemandReport extends Pick<Demand, "name" | "role" | "resources" | "count" | "priority"> {

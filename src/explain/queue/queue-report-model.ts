@@ -1,5 +1,5 @@
 // Why a demand waits in the queue, as `tepui why` and the listing of the queue report it.
-import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
+import type { FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 
 export interface WaitReport {
   /** See `QueueStatus`. `at-limit`, `over-limit`: of its role or namespace. `queued`: the listing has not looked further. */

@@ -1,12 +1,12 @@
 // Describes restart holds, for `tepui queue` and as the reason why other work waits.
-import { agentName } from "../../../kernel/agents/name.ts";
-import { type WaitReason, waitReason } from "../../../placement/reason.ts";
-import { RAISE_LIMIT, timeText, WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
-import type { ClusterState } from "../../model.ts";
-import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
-import { toWallTime } from "../../wall-time.ts";
-import { agentsOf, demandNameOf } from "../restarts/lookups.ts";
-import type { RestartHold } from "../restarts/model.ts";
+import { agentName } from "../../kernel/agents/name.ts";
+import { type WaitReason, waitReason } from "../../placement/reason.ts";
+import { RAISE_LIMIT, timeText, WAIT_OR_ADD_AGENT } from "../../placement/refusal-text.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { agentsOf, demandNameOf } from "../../state/scheduling/restarts/lookups.ts";
+import type { RestartHold } from "../../state/scheduling/restarts/model.ts";
+import { canViewWork, unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 
 /** The name is null if the state's user may not view the work. `until` is in wall-clock time. */
 export function reportRestartHold(state: ClusterState, hold: RestartHold) {
