@@ -1,5 +1,6 @@
 // Documents the views under /tepui/v1/history.
 
+import type { HistoryViews } from "../../../src/history/handler.ts";
 import {
   BOOLEAN,
   content,
@@ -35,7 +36,7 @@ const NOT_FOUND = {
 /** The title names the schema of the response. `Bodies` has its type, unless `HistoryViews` does. */
 type ViewDoc = OperationDoc & { readonly title?: string };
 
-const VIEW_DOCS: Readonly<Record<string, ViewDoc>> = {
+const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, ViewDoc>> = {
   overview: view("Get cluster totals", "HistoryOverview"),
   agents: list("List agents", "HistoryAgents"),
   "agents/{id}": view("Get an agent", "HistoryAgent"),
