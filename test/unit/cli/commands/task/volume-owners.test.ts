@@ -1,17 +1,17 @@
 // `tepui run` does not replace another owner's volume with an empty one.
 import { expect, test, vi } from "vitest";
-import { queryLeader } from "../../../../../src/cli/client/masters.ts";
+import { callLeader } from "../../../../../src/cli/client/masters.ts";
 import { requireOwnVolumes } from "../../../../../src/cli/commands/task/volume-owners.ts";
 import type { VolumeInfo } from "../../../../../src/contract/named-volumes.ts";
 
 vi.mock(import("../../../../../src/cli/client/masters.ts"), async (original) => ({
   ...(await original()),
-  queryLeader: vi.fn(),
+  callLeader: vi.fn(),
 }));
 
 function check(name: string, owners: readonly string[]): Promise<void> {
   const volumes = owners.map((owner) => ({ name: "acme/dumps", owner }) as VolumeInfo);
-  vi.mocked(queryLeader).mockResolvedValue({ volumes, servicesOwners: ["services"] });
+  vi.mocked(callLeader).mockResolvedValue({ volumes, servicesOwners: ["services"] });
   const own = { volumes: volumes.filter(({ owner }) => owner === "kim"), unsupportedAgents: [] };
   return requireOwnVolumes(
     { volumes: async () => own, on: vi.fn(), off: vi.fn(), decline: vi.fn() },
