@@ -230,6 +230,9 @@ export interface AgentStatus extends SupervisorSummary {
   readonly recovering: boolean;
 }
 
+/** The response of `/tepui/v1/agent/state`. */
+export type StatusResponse = AgentStatus & { readonly version: string };
+
 /** Receives executor calls from the HTTP server. */
 export interface ExecutorEndpoint {
   /**

@@ -92,11 +92,11 @@ function withReadFilter(historyReader: HistoryReader, filter: ReadFilter): Histo
   };
 }
 
-export interface HistoryResponse {
+export interface HistoryResponse<View = object> {
   /** The HTTP status code. */
   readonly status: number;
   /** The response body. A string is an error message. */
-  readonly value: object | string;
+  readonly value: View | string;
   readonly errorCode?: string;
 }
 
@@ -165,10 +165,31 @@ const DETAILS = {
   "workload-tasks": (state, id, _inflate, decoders, query) => workloadTasks(state, id, decoders, query),
 } satisfies Record<string, RenderDetail>;
 
-export type AtPosition<View> = ReturnType<typeof positionFields> & NonNullable<View>;
-/** The response of each of those views, by its path. */
+type AtPosition<View> = ReturnType<typeof positionFields> & NonNullable<View>;
+type Value<Respond extends (...args: never[]) => unknown> = Awaited<ReturnType<Respond>>;
+type Body<Respond extends (...args: never[]) => Promise<HistoryResponse>> = Exclude<
+  Value<Respond>["value"],
+  string
+>;
+
+/** The response of each view, by its path. That of `whatif` is declared in src/whatif. */
 export type HistoryViews = { [Path in keyof typeof VIEWS]: AtPosition<ReturnType<(typeof VIEWS)[Path]>> } & {
   [Path in keyof typeof DETAILS as `${Path}/{id}`]: AtPosition<ReturnType<(typeof DETAILS)[Path]>>;
+} & {
+  "tasks/{framework}/{task}": AtPosition<Value<typeof taskDetail>>;
+  "definitions/{id}": AtPosition<Value<typeof definitionView>>;
+  queue: AtPosition<Value<typeof queueView>>;
+  span: Value<typeof span>;
+  secrets: Value<typeof secretsView>;
+  regression: { regression: Value<typeof findRegression> };
+  deployers: Body<typeof deployers>;
+  marks: Body<typeof marks>;
+  timeline: Body<typeof timeline>;
+  "last-change": Body<typeof lastChange>;
+  compare: Body<typeof compare>;
+  events: Body<typeof events>;
+  why: Body<typeof explainAt>;
+  placement: Body<typeof placement>;
 };
 
 /** The views that read log entries or marks, even without `at`. */
@@ -221,7 +242,7 @@ export async function handleHistoryRequest(
   if (view === "regression") {
     if (!query.subject) return { status: 400, value: "Missing parameter: subject must name a workload" };
     const regression = await findRegression({ ...source, ...dependencies }, at, query.subject);
-    return { status: 200, value: { regression } };
+    return { status: 200, value: { regression } satisfies HistoryViews["regression"] };
   }
   if (view === "secrets") return { status: 200, value: await secretsView(source) };
   if (view === "compare") return await compare(historyReader, source, at, query, dependencies);
@@ -274,7 +295,7 @@ async function placement(
   filter: ReadFilter | null,
   at: PointInTime,
   { task = "" }: HistoryRequest["query"],
-): Promise<HistoryResponse> {
+) {
   const demand = parsePlannedTask(task);
   if (!demand.ok) return { status: 400, value: `Invalid 'task': ${demand.error}` };
   if (filter?.canViewRole(demand.value.role ?? "*") === false)
@@ -296,11 +317,11 @@ function splitPath(path: string): readonly string[] | null {
   }
 }
 
-async function renderAt(
+async function renderAt<View extends object>(
   historyReader: HistorySource,
   at: PointInTime,
-  render: (view: StateView) => object | null,
-): Promise<HistoryResponse> {
+  render: (view: StateView) => View | null,
+): Promise<HistoryResponse<AtPosition<View>>> {
   const result = await historyReader.readState(at, (view) => {
     const rendered = render(view);
     return rendered === null ? "none" : { ...positionFields(view), ...rendered };
@@ -311,7 +332,7 @@ async function renderAt(
     : { status: 200, value: result };
 }
 
-function beforeStart(historyReader: HistorySource): HistoryResponse {
+function beforeStart(historyReader: HistorySource): HistoryResponse<never> {
   const { first, wallMin } = historyReader.span().first;
   const start = `entry ${first}, ${formatTimestamp(wallMin)}`;
   const missing = historyReader.segments.missing().map((range) => `${range.first} to ${range.last}`);
@@ -365,7 +386,7 @@ function parseCount(text: string | undefined, fallback: number): number {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : fallback;
 }
 
-function span(historyReader: HistorySource): object {
+function span(historyReader: HistorySource) {
   const { first, last } = historyReader.span();
   return {
     first: { index: first.first, time: first.wallMin },
@@ -378,7 +399,7 @@ async function deployers(
   source: MarkSource,
   { to, workloads = "" }: HistoryRequest["query"],
   { parseTime }: HistoryDependencies,
-): Promise<HistoryResponse> {
+) {
   if (source.filter !== null)
     return { status: 403, value: "deployers covers the whole cluster, and you may not view all of it" };
   const point = parsePointInTime(to, parseTime);
@@ -392,7 +413,7 @@ async function marks(
   source: MarkSource,
   { from, to, limit, newest }: HistoryRequest["query"],
   { parseTime }: HistoryDependencies,
-): Promise<HistoryResponse> {
+) {
   const wall = (text: string | undefined, fallback: number): number => {
     const point = parsePointInTime(text, parseTime);
     return point?.kind === "wall" ? point.ms : fallback;
@@ -408,7 +429,7 @@ async function timeline(
   at: PointInTime,
   query: HistoryRequest["query"],
   { parseTime }: HistoryDependencies,
-): Promise<HistoryResponse> {
+) {
   const from = parsePointInTime(query.from, parseTime);
   if (from === null) return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };
   const value = await timelineView(source, {
@@ -431,7 +452,7 @@ async function lastChange(
   at: PointInTime,
   { subject = "" }: HistoryRequest["query"],
   { matchTaskName, inflate }: HistoryDependencies,
-): Promise<HistoryResponse> {
+) {
   if (subject === "")
     return { status: 400, value: "Missing parameter: subject must name a workload or a task" };
   const found = await historyReader.readState(at, ({ state, index }) => ({
@@ -449,7 +470,7 @@ async function compare(
   at: PointInTime,
   query: HistoryRequest["query"],
   { parseTime, inflate }: HistoryDependencies,
-): Promise<HistoryResponse> {
+) {
   const from = parsePointInTime(query.from, parseTime);
   if (from === null || from.kind === "now")
     return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };
@@ -486,7 +507,7 @@ async function events(
   historyReader: HistorySource,
   query: HistoryRequest["query"],
   { parseTime, decodeStatus }: HistoryDependencies,
-): Promise<HistoryResponse> {
+) {
   const [from, to] = [parsePointInTime(query.from, parseTime), parsePointInTime(query.to, parseTime)];
   if (from === null || to === null)
     return { status: 400, value: `"from" and "to" must be ${POINT_IN_TIME_SYNTAX}` };
@@ -516,7 +537,7 @@ async function explainAt(
   at: PointInTime,
   { subject = "", needs, brief }: HistoryRequest["query"],
   dependencies: HistoryDependencies,
-): Promise<HistoryResponse> {
+) {
   const requested = needs === undefined ? null : parseResources(needs);
   if (subject === "")
     return { status: 400, value: "Missing parameter: subject must name a framework, task or role" };
@@ -575,7 +596,7 @@ function briefReports(
   name: string,
   requested: Resources | null,
   dependencies: HistoryDependencies,
-): readonly object[] {
+) {
   const briefs = (subject: string, needs: Resources | null) =>
     findSubjects(state, subject, dependencies.matchTaskName(subject))
       .slice(0, BRIEF_SUBJECTS_MAX)

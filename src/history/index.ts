@@ -10,6 +10,7 @@ export {
   type HistoryDependencies,
   type HistoryRequest,
   type HistoryResponse,
+  type HistoryViews,
   handleHistoryRequest,
   readsPast,
 } from "./handler.ts";

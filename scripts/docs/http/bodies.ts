@@ -1,15 +1,20 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
-// The routes in src/api/routes and most views of the history need no entry.
+// The routes in src/api/routes and the views of the history need no entry.
 
+import type { StatusResponse } from "../../../src/agents/agent-types.ts";
 import type { ReachabilityReport } from "../../../src/contract/calls/reachability.ts";
 import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
+import type { ContainerProcess, ContainerStatistics } from "../../../src/contract/container-control.ts";
+import type { GpuListing } from "../../../src/contract/devices/gpu-api.ts";
+import type { FileChange, LayerInfo, PathStat } from "../../../src/contract/layers/api.ts";
 import type { NamespaceChanges, NewNamespace } from "../../../src/contract/namespace-listing.ts";
 import type { LogCollector } from "../../../src/contract/task-logs.ts";
+import type { CopyState, UploadResult } from "../../../src/contract/uploads/api.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
-import type { RunsResponse, renderRunDetail } from "../../../src/frameworks/jobs/api/runs.ts";
+import type { RunDetail, Runs } from "../../../src/frameworks/jobs/api/runs.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
 import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-schema.ts";
 import type {
@@ -31,26 +36,26 @@ import type {
   UpgradeRequest,
 } from "../../../src/frameworks/kubernetes/api/types.ts";
 import type { StoreChange, StoreChanged, StoreListing } from "../../../src/frameworks/sdk/store-types.ts";
-import type { SiteList } from "../../../src/frameworks/services/api/handlers/ingress.ts";
-import type { VolumeView } from "../../../src/frameworks/services/api/handlers/volumes.ts";
+import type { IngressResponses, SiteList } from "../../../src/frameworks/services/api/handlers/ingress.ts";
 import type { AppRenderer } from "../../../src/frameworks/services/api/render/apps.ts";
 import type { renderDeployment } from "../../../src/frameworks/services/api/render/deployments.ts";
 import type { renderInstance } from "../../../src/frameworks/services/api/render/instances.ts";
 import type { renderPodStatus } from "../../../src/frameworks/services/api/render/pods.ts";
 import type { renderQueue } from "../../../src/frameworks/services/api/render/queue.ts";
 import type { renderTask } from "../../../src/frameworks/services/api/render/tasks.ts";
+import type { DeploymentResult, ServicesResponses } from "../../../src/frameworks/services/api/responses.ts";
 import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/definitions/types.ts";
 import type { TargetGroup } from "../../../src/frameworks/services/discovery/prometheus.ts";
 import type { TraefikConfiguration } from "../../../src/frameworks/services/discovery/traefik.ts";
+import type {
+  AppliedDefinition,
+  StoredDefinition,
+} from "../../../src/frameworks/shared/api/definition-responses.ts";
 import type { RejectionBody } from "../../../src/frameworks/shared/definitions/rejection.ts";
-import type { AtPosition } from "../../../src/history/handler.ts";
-import type { definitionView } from "../../../src/history/views/definition.ts";
-import type { QueuePage } from "../../../src/history/views/queue/model.ts";
-import type { taskDetail } from "../../../src/history/views/tasks.ts";
 import type { DrainConsent, DrainRequestBody } from "../../../src/kernel/agents/drain-run.ts";
 import type { PoolRequest } from "../../../src/kernel/agents/pools.ts";
 import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
-import type { WaitReason } from "../../../src/placement/reason.ts";
+import type { whatifView } from "../../../src/whatif/report/view.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;
 /** A request may omit the fields that have a default. */
@@ -59,7 +64,6 @@ type WithDefaults<Value> = Value extends string | number | boolean | undefined
   : Value extends readonly (infer Element)[]
     ? WithDefaults<Element>[]
     : { [Key in keyof Value]?: WithDefaults<Value[Key]> };
-type Position = { index: number; time: number };
 
 export interface Bodies {
   // The SDK publishes these request types, or their comments say more than the routes' schemas.
@@ -94,11 +98,17 @@ export interface Bodies {
     keys?: string[];
   };
 
-  HistorySpan: { first: Position; last: Position };
-  HistoryTask: AtPosition<Returned<typeof taskDetail>>;
-  HistoryDefinition: AtPosition<Returned<typeof definitionView>>;
-  HistoryPlacement: AtPosition<{ reason: WaitReason | null }>;
-  HistoryQueue: AtPosition<QueuePage>;
+  HistoryWhatif: Returned<typeof whatifView>;
+
+  AgentStatus: StatusResponse;
+  LayerList: LayerInfo[];
+  PathStat: PathStat;
+  FileChangeList: FileChange[];
+  CopyState: CopyState;
+  UploadResult: UploadResult;
+  GpuListing: GpuListing;
+  ContainerProcessList: ContainerProcess[];
+  ContainerStatistics: ContainerStatistics;
 
   Message: RejectionBody;
   App: App;
@@ -119,19 +129,35 @@ export interface Bodies {
   PodInstance: Returned<typeof renderInstance>;
   GroupRequest: Partial<GroupUpdate>;
   Deployment: Returned<typeof renderDeployment>;
-  DeploymentResult: { version: string; deploymentId: string };
+  DeploymentResult: DeploymentResult;
   GroupUpdateResult: Bodies["DeploymentResult"] | { steps: object[] };
   LaunchQueue: { queue: Returned<typeof renderQueue> };
-  VolumeList: { volumes: VolumeView[] };
+  StoredDefinition: StoredDefinition;
+  AppliedDefinition: AppliedDefinition;
+  ClaimsCheck: ServicesResponses["POST /v2/discovery/claims"];
+  CanaryList: ServicesResponses["GET /v2/canaries"];
+  OutcomeList: ServicesResponses["GET /v2/outcomes"];
+  RollbackResult: ServicesResponses["POST /v2/rollbacks/{id+}"];
+  ReleaseResponse: ServicesResponses["POST /v2/releases"];
+  ApplicationList: ServicesResponses["GET /v2/applications"];
+  Application: ServicesResponses["GET /v2/applications/{id+}"];
+  MemberList: ServicesResponses["GET /v2/members"];
+  ChangedMember: ServicesResponses["POST /v2/members/{id+}/{number}/restart"];
+  ReplacedInstance: ServicesResponses["POST /v2/volumes/{id+}/{instance}/replace"];
+  MoveList: ServicesResponses["GET /v2/rebalance"];
+  RebalancePlan: ServicesResponses["POST /v2/rebalance"];
+  RenewedHosts: IngressResponses["POST /v2/ingress/sites/{id+}/renew"];
+  AccessLogPage: IngressResponses["GET /v2/ingress/access-log/{id+}"];
+  VolumeList: ServicesResponses["GET /v2/volumes"];
   SiteList: SiteList;
   TraefikConfiguration: TraefikConfiguration;
   TargetGroupList: TargetGroup[];
-  LabelErrorList: { errors: { id: string; label: string; message: string }[] };
+  LabelErrorList: ServicesResponses["GET /v2/discovery/errors"];
   SecretValue: { value: string };
   SecretVersion: SecretView;
   DestroyedVersions: DestroyedVersions;
   SecretRollout: SecretRollout;
-  SecretList: { secrets: Bodies["SecretVersion"][] };
+  SecretList: ServicesResponses["GET /v2/secrets"];
   DockerCertificateRequest: {
     /** A certificate signing request in PEM format. */
     request: string;
@@ -164,8 +190,8 @@ export interface Bodies {
   SubmissionRequest: Omit<SubmissionRequest, "run"> & { run: WithDefaults<RunSpec> };
   RunIdsRequest: RunIds;
   RunUpdateRequest: RunIds & RunUpdate;
-  Run: Returned<typeof renderRunDetail>;
-  Runs: RunsResponse<Bodies["Run"]>;
+  Run: RunDetail;
+  Runs: Runs;
   JobQueue: { jobId: string; runs: { runId: string }[] }[];
   ChronosJobRequest: WithDefaults<ChronosJob>;
   ChronosJob: Returned<typeof renderChronosJob>;

@@ -33,7 +33,7 @@ const NOT_FOUND = {
   404: ["The object does not exist at that time, or the log no longer reaches back to it.", TEXT],
 } as const;
 
-/** The title names the schema of the response. `Bodies` has its type, unless `HistoryViews` does. */
+/** The title names the schema of the response, whose type `HistoryViews` has. */
 type ViewDoc = OperationDoc & { readonly title?: string };
 
 const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, ViewDoc>> = {
@@ -97,8 +97,8 @@ const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, V
   find: view("Search for objects by name or ID", "HistorySearch", {
     search: [STRING, "The text to search for."],
   }),
-  span: ok("Get the first and last position of the retained log", typed("HistorySpan")),
-  events: ok("List log events", UNSPECIFIED, {
+  span: titled("Get the first and last position of the retained log", "HistorySpan"),
+  events: titled("List log events", "HistoryEvents", {
     query: {
       from: [STRING, "The first log index or time."],
       to: [STRING, "The last log index or time."],
@@ -111,7 +111,7 @@ const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, V
       limit: [INTEGER, "The maximum number of events."],
     },
   }),
-  marks: ok("Sample notable events for the time slider", UNSPECIFIED, {
+  marks: titled("Sample notable events for the time slider", "HistoryMarks", {
     query: {
       from: [STRING, "The start time."],
       to: [STRING, "The end time."],
@@ -119,7 +119,7 @@ const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, V
       limit: [INTEGER, "The maximum number of events."],
     },
   }),
-  timeline: ok("List notable events, newest first, with repeats folded", UNSPECIFIED, {
+  timeline: titled("List notable events, newest first, with repeats folded", "HistoryTimeline", {
     query: {
       ...AT,
       search: [STRING, "The name of a service, job, namespace, agent, user or task."],
@@ -132,21 +132,26 @@ const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, V
       later: [INTEGER, "The approximate number of lines after `at` to return in `later`."],
     },
   }),
-  regression: ok("Compare the last instance that worked with the first that failed", UNSPECIFIED, {
-    query: { ...AT, subject: [STRING, "The name of a service, job or container."] },
-    required: ["subject"],
-  }),
-  secrets: ok("List when and by whom each secret was set, and its users", UNSPECIFIED),
-  "last-change": ok("Find the last change of a workload and its author", UNSPECIFIED, {
+  regression: titled(
+    "Compare the last instance that worked with the first that failed",
+    "HistoryRegression",
+    {
+      query: { ...AT, subject: [STRING, "The name of a service, job or container."] },
+      required: ["subject"],
+    },
+  ),
+  secrets: titled("List when and by whom each secret was set, and its users", "HistorySecrets"),
+  "last-change": titled("Find the last change of a workload and its author", "HistoryLastChange", {
     query: { ...AT, subject: [STRING, "The name of a service, job, container, group, pod or task."] },
     required: ["subject"],
     responses: NOT_FOUND,
   }),
-  compare: ok("Compare the cluster at two points in time", UNSPECIFIED, {
+  compare: titled("Compare the cluster at two points in time", "HistoryComparison", {
     query: { ...AT, from: [STRING, "The log index or time to compare with."] },
     required: ["from"],
     responses: NOT_FOUND,
   }),
+  // Its schema would repeat that of /tepui/v1/why three times.
   why: ok("Explain a scheduling decision", UNSPECIFIED, {
     query: {
       ...AT,
@@ -158,14 +163,14 @@ const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, V
     responses: NOT_FOUND,
   }),
   namespaces: view("List the names of namespaces", "HistoryNamespaces"),
-  deployers: ok("Find the users who last deployed services and jobs", UNSPECIFIED, {
+  deployers: titled("Find the users who last deployed services and jobs", "HistoryDeployers", {
     query: {
       workloads: [STRING, "For example, `service /shop/web,job /shop/report`."],
       to: [STRING, "The end time. Default: now."],
     },
     required: ["workloads"],
   }),
-  whatif: ok("Replay history with other weights, quotas or preemption", UNSPECIFIED, {
+  whatif: ok("Replay history with other weights, quotas or preemption", typed("HistoryWhatif"), {
     query: {
       from: [STRING, "The first log index or time. Default: one hour ago."],
       weights: [STRING, "For example, `eng:2`."],
@@ -180,14 +185,18 @@ const VIEW_DOCS: Readonly<Record<keyof HistoryViews, ViewDoc> & Record<string, V
 export function historyDocs(schemas: Schemas): RouteDocs {
   const views = schemas.exportedType("src/history/handler.ts", "HistoryViews");
   const docs = Object.entries(VIEW_DOCS).map(([path, { title, ...doc }]) => {
-    if (title !== undefined && views.getProperty(path)) schemas.addType(schemas.typeAt(views, path), title);
+    if (title !== undefined) schemas.addType(schemas.typeAt(views, path), title);
     return [`GET /tepui/v1/history/${path}`, doc];
   });
   return Object.fromEntries(docs);
 }
 
+function titled(summary: string, title: string, more?: Partial<OperationDoc>): ViewDoc {
+  return { ...ok(summary, json(ref(title)), more), title };
+}
+
 function view(summary: string, title: string, query: Parameters = {}): ViewDoc {
-  return { ...ok(summary, json(ref(title)), { query: { ...AT, ...query }, responses: NOT_FOUND }), title };
+  return titled(summary, title, { query: { ...AT, ...query }, responses: NOT_FOUND });
 }
 
 function list(summary: string, title: string): ViewDoc {

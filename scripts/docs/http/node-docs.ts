@@ -73,7 +73,7 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
   }),
   "GET /monitor/statistics": ok("Get the resource usage of containers", UNSPECIFIED),
   "GET /monitor/statistics.json": ok("Alias of `/monitor/statistics`", UNSPECIFIED),
-  "GET /tepui/v1/agent/layers": ok("List writable layers", UNSPECIFIED, {
+  "GET /tepui/v1/agent/layers": ok("List writable layers", typed("LayerList"), {
     query: { ...LAYER, size: [STRING, "`true` measures each layer."] },
   }),
   "DELETE /tepui/v1/agent/layers": ok("Remove a writable layer", undefined, {
@@ -81,7 +81,11 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
     required: ["layer"],
     responses: { 409: ["A container runs on the layer."] },
   }),
-  "GET /tepui/v1/agent/stat": ok("Get the status of a path in a container", UNSPECIFIED, CONTAINER_PATH),
+  "GET /tepui/v1/agent/stat": ok(
+    "Get the status of a path in a container",
+    typed("PathStat"),
+    CONTAINER_PATH,
+  ),
   "GET /tepui/v1/agent/archive": ok("Download a path in a container as a tar archive", TAR, CONTAINER_PATH),
   "PUT /tepui/v1/agent/archive": ok(
     "Extract the tar archive in the body into a container's directory",
@@ -107,21 +111,25 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
     body: TAR,
     responses: GONE,
   }),
-  "GET /tepui/v1/agent/changes": ok("List the paths in which a layer differs from its image", UNSPECIFIED, {
-    query: LAYER,
-    required: ["layer"],
-    responses: GONE,
-  }),
+  "GET /tepui/v1/agent/changes": ok(
+    "List the paths in which a layer differs from its image",
+    typed("FileChangeList"),
+    {
+      query: LAYER,
+      required: ["layer"],
+      responses: GONE,
+    },
+  ),
   "GET /tepui/v1/agent/export": ok("Download a container's root file system", TAR, {
     query: FILE_SYSTEM,
     responses: GONE,
   }),
   "GET /tepui/v1/agent/uploads/copy": ok(
     "List what a client has uploaded into a named volume, and what tasks have changed",
-    UNSPECIFIED,
+    typed("CopyState"),
     UPLOAD,
   ),
-  "PUT /tepui/v1/agent/uploads/copy": ok("Apply an upload, as a whole or not at all", UNSPECIFIED, {
+  "PUT /tepui/v1/agent/uploads/copy": ok("Apply an upload, as a whole or not at all", typed("UploadResult"), {
     ...UPLOAD,
     query: { ...UPLOAD.query, mode: [STRING, "`seed`, `mirror`, `replace` or `rebase`."] },
     body: content("application/octet-stream"),
@@ -136,12 +144,12 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       body: content("application/octet-stream"),
     },
   ),
-  "GET /tepui/v1/agent/gpus": ok("List the GPUs, and why any are not offered", UNSPECIFIED),
-  "POST /tepui/v1/agent/gpus/withdraw": ok("Give a GPU no new tasks", UNSPECIFIED, {
+  "GET /tepui/v1/agent/gpus": ok("List the GPUs, and why any are not offered", typed("GpuListing")),
+  "POST /tepui/v1/agent/gpus/withdraw": ok("Give a GPU no new tasks", typed("GpuListing"), {
     query: { gpu: [STRING, "The GPU's name or id."], reason: [STRING, "A note for the problem list."] },
     required: ["gpu"],
   }),
-  "POST /tepui/v1/agent/gpus/return": ok("Offer a withdrawn GPU again", UNSPECIFIED, {
+  "POST /tepui/v1/agent/gpus/return": ok("Offer a withdrawn GPU again", typed("GpuListing"), {
     query: { gpu: [STRING, "The GPU's name or id."] },
     required: ["gpu"],
   }),
@@ -193,12 +201,16 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       pids: [INTEGER, "The number of processes and threads; 0 removes the limit."],
     },
   }),
-  "GET /tepui/v1/agent/container/processes": ok("List a container's processes", UNSPECIFIED, {
-    query: CONTAINER,
-  }),
+  "GET /tepui/v1/agent/container/processes": ok(
+    "List a container's processes",
+    typed("ContainerProcessList"),
+    {
+      query: CONTAINER,
+    },
+  ),
   "GET /tepui/v1/agent/container/statistics": ok(
     "Get a container's CPU, memory, network and disk counters",
-    UNSPECIFIED,
+    typed("ContainerStatistics"),
     {
       query: CONTAINER,
     },
@@ -221,5 +233,8 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       },
     },
   ),
-  "GET /tepui/v1/agent/state": ok("Get the agent's connection, recovery and task status", UNSPECIFIED),
+  "GET /tepui/v1/agent/state": ok(
+    "Get the agent's connection, recovery and task status",
+    typed("AgentStatus"),
+  ),
 };

@@ -49,7 +49,7 @@ const PARTIAL: Parameters = {
   partialUpdate: [BOOLEAN, "`false` replaces the whole definition. Default: `true`."],
 };
 const APPLY_DEFINITION = {
-  body: json(UNSPECIFIED),
+  body: UNSPECIFIED,
   query: {
     ...DROP_VOLUMES,
     revision: [STRING, "The revision that the definition replaces. Omit it to create one."],
@@ -161,11 +161,11 @@ export const SERVICES_DOCS: RouteDocs = {
   }),
   "GET /v2/definitions/services/{id}": ok(
     "Get an app or pod without its defaults, and its `revision`",
-    json(UNSPECIFIED),
+    typed("StoredDefinition"),
   ),
   "POST /v2/discovery/claims": ok(
     "Check whether services could claim ports and host names",
-    json(UNSPECIFIED),
+    typed("ClaimsCheck"),
     {
       description:
         "The body is a list of objects with `path`, `ports` and `hostNames`, the last two being lists of strings. " +
@@ -173,22 +173,22 @@ export const SERVICES_DOCS: RouteDocs = {
       body: UNSPECIFIED,
     },
   ),
-  "POST /v2/definitions/services": ok("Create or replace an app or pod", json(UNSPECIFIED), {
+  "POST /v2/definitions/services": ok("Create or replace an app or pod", typed("AppliedDefinition"), {
     ...APPLY_DEFINITION,
     query: { ...APPLY_DEFINITION.query, ...CONFLICT },
   }),
   "GET /v2/definitions/jobs/{id}": ok(
     "Get a job without its defaults, and its `revision`",
-    json(UNSPECIFIED),
+    typed("StoredDefinition"),
   ),
-  "POST /v2/definitions/jobs": ok("Create or replace a job", json(UNSPECIFIED), APPLY_DEFINITION),
-  "GET /v2/canaries": ok("List the updates whose canaries have not been promoted", json(UNSPECIFIED)),
-  "POST /v2/canaries/{id}/promote": ok("Promote the canaries of an app or pod", json(UNSPECIFIED), {
+  "POST /v2/definitions/jobs": ok("Create or replace a job", typed("AppliedDefinition"), APPLY_DEFINITION),
+  "GET /v2/canaries": ok("List the updates whose canaries have not been promoted", typed("CanaryList")),
+  "POST /v2/canaries/{id}/promote": ok("Promote the canaries of an app or pod", typed("DeploymentResult"), {
     query: { force: [STRING, "`true` also promotes canaries that are not healthy."] },
   }),
   "GET /v2/outcomes": ok(
     "List what has become of the versions that a change has created",
-    json(UNSPECIFIED),
+    typed("OutcomeList"),
     {
       query: {
         version: [STRING, "The `version` in the response to the change."],
@@ -199,7 +199,7 @@ export const SERVICES_DOCS: RouteDocs = {
   ),
   "POST /v2/rollbacks/{id}": ok(
     "Roll back an app or pod, and list the `services` that change",
-    json(UNSPECIFIED),
+    typed("RollbackResult"),
     {
       query: {
         to: [STRING, "The version to restore. Default: the last healthy one that no rollback has left."],
@@ -210,7 +210,7 @@ export const SERVICES_DOCS: RouteDocs = {
   ),
   "POST /v2/releases": ok(
     "Release the `services` (each a `kind` and a `body`) and `jobs` of an `application`, which may have `expiresAfterSeconds`",
-    json(UNSPECIFIED),
+    typed("ReleaseResponse"),
     {
       query: {
         ...LIST_CHANGES,
@@ -220,13 +220,13 @@ export const SERVICES_DOCS: RouteDocs = {
       },
     },
   ),
-  "GET /v2/applications": ok("List the applications, each with its latest release", json(UNSPECIFIED)),
-  "GET /v2/applications/{id}": ok("List the releases of an application, newest first", json(UNSPECIFIED), {
+  "GET /v2/applications": ok("List the applications, each with its latest release", typed("ApplicationList")),
+  "GET /v2/applications/{id}": ok("List the releases of an application, newest first", typed("Application"), {
     query: { release: [STRING, "Selects the release with this number."] },
   }),
   "POST /v2/applications/{id}/rollback": ok(
     "Return the services, jobs and secrets of an application to the release that it `restores`",
-    json(UNSPECIFIED),
+    typed("ReleaseResponse"),
     {
       query: {
         to: [
@@ -240,7 +240,7 @@ export const SERVICES_DOCS: RouteDocs = {
   ),
   "DELETE /v2/applications/{id}": ok(
     "Start to remove an application's services and jobs",
-    json(UNSPECIFIED),
+    typed("ReleaseResponse"),
     {
       query: {
         volumes: [BOOLEAN, "Also deletes its volumes, unless another service or job mounts them."],
@@ -248,25 +248,29 @@ export const SERVICES_DOCS: RouteDocs = {
       },
     },
   ),
-  "GET /v2/members": ok("List the members of all apps", json(UNSPECIFIED)),
-  "GET /v2/members/{id}": ok("List the members of an app", json(UNSPECIFIED)),
-  "POST /v2/members/{id}/{number}/restart": ok("Restart one member", json(UNSPECIFIED), {
+  "GET /v2/members": ok("List the members of all apps", typed("MemberList")),
+  "GET /v2/members/{id}": ok("List the members of an app", typed("MemberList")),
+  "POST /v2/members/{id}/{number}/restart": ok("Restart one member", typed("ChangedMember"), {
     query: { force: [STRING, "`true` restarts it even if the service needs it for its minimum."] },
   }),
-  "POST /v2/members/{id}/{number}/replace": ok("Start one member with empty volumes", json(UNSPECIFIED), {
-    query: { force: [STRING, "`true` replaces it even if it runs, or if no other member is ready."] },
-  }),
+  "POST /v2/members/{id}/{number}/replace": ok(
+    "Start one member with empty volumes",
+    typed("ChangedMember"),
+    {
+      query: { force: [STRING, "`true` replaces it even if it runs, or if no other member is ready."] },
+    },
+  ),
   "POST /v2/volumes/{id}/{instance}/replace": ok(
     "Replace an instance by one with empty persistent volumes",
-    json(UNSPECIFIED),
+    typed("ReplacedInstance"),
     {
       query: { force: [STRING, "`true` replaces it even if it runs."] },
     },
   ),
-  "GET /v2/rebalance": ok("List the instances that a rebalance is moving", json(UNSPECIFIED)),
+  "GET /v2/rebalance": ok("List the instances that a rebalance is moving", typed("MoveList")),
   "POST /v2/rebalance": ok(
     "Spread the instances of services over zones and agents again",
-    json(UNSPECIFIED),
+    typed("RebalancePlan"),
     {
       query: {
         id: [
@@ -288,7 +292,7 @@ export const SERVICES_DOCS: RouteDocs = {
   "POST /v2/ingress/sites/{id}/renew": returns(
     202,
     "Order new certificates for a service's hosts",
-    json(UNSPECIFIED),
+    typed("RenewedHosts"),
     {
       query: {
         host: [STRING, "Can be repeated. Default: all hosts that get their certificates with ACME."],
@@ -299,11 +303,11 @@ export const SERVICES_DOCS: RouteDocs = {
       },
     },
   ),
-  "POST /v2/ingress/account/key": returns(202, "Replace the key of the ACME account", json(UNSPECIFIED)),
+  "POST /v2/ingress/account/key": returns(202, "Replace the key of the ACME account", UNSPECIFIED),
   "GET /v2/ingress/metrics": ok("Get the hosts' requests and certificates in Prometheus format", TEXT),
   "GET /v2/ingress/access-log/{id}": ok(
     "Read the requests that were routed to a service",
-    json(UNSPECIFIED),
+    typed("AccessLogPage"),
     {
       description:
         "The response has `entries`, a `cursor`, `hasMore`, and the `unreachable` agents of proxies.",
@@ -313,11 +317,9 @@ export const SERVICES_DOCS: RouteDocs = {
       },
     },
   ),
-  "POST /v2/ingress/sync": ok(
-    "Get the routes and certificates of a proxy of the HTTP ingress",
-    json(UNSPECIFIED),
-    { description: "Internal. The body must have the value of the secret `http-ingress/key`." },
-  ),
+  "POST /v2/ingress/sync": ok("Get the routes and certificates of a proxy of the HTTP ingress", UNSPECIFIED, {
+    description: "Internal. The body must have the value of the secret `http-ingress/key`.",
+  }),
   "GET /v2/discovery/prometheus": ok(
     "List targets for Prometheus' HTTP service discovery",
     typed("TargetGroupList"),

@@ -1,5 +1,5 @@
 // A team that submits a small sweep every week and a large one once, and then reads the results.
-import type { RunsResponse } from "../../../src/frameworks/jobs/api/runs.ts";
+import type { Runs } from "../../../src/frameworks/jobs/api/runs.ts";
 import { between, chance } from "../../../src/kernel/random.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
 import { WEEK_DAYS } from "./calendar.ts";
@@ -23,7 +23,7 @@ async function sweep(site: Site, count: number): Promise<void> {
   );
   await site.finishWork();
   const ids = [first, ...rest].map(({ id }) => id);
-  const { errors } = await site.get<RunsResponse<unknown>>(`/v1/runs?id=${ids.join()}`);
+  const { errors } = await site.get<Runs>(`/v1/runs?id=${ids.join()}`);
   check(errors.length === 0, "the results of a sweep are missing", () => ({ errors: errors.slice(0, 3) }));
   await submit("true", [first.id]);
   site.count("a sweep");

@@ -1,7 +1,11 @@
 // The routes that act on one running container: signals, pausing, limits, processes and statistics.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Permission } from "../../access/actions.ts";
-import { CONTROL_PATHS, type LimitChange } from "../../contract/container-control.ts";
+import {
+  CONTROL_PATHS,
+  type ContainerStatistics,
+  type LimitChange,
+} from "../../contract/container-control.ts";
 import { sendText, writeResponseHead } from "../../http/responses.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -149,7 +153,10 @@ async function changeLimits(
   await agent.resize(container.containerId, withinNamespace(agent.state, container, limits));
 }
 
-async function statistics({ agent }: AgentApi, { containerId, pid }: ContainerRecord): Promise<unknown> {
+async function statistics(
+  { agent }: AgentApi,
+  { containerId, pid }: ContainerRecord,
+): Promise<ContainerStatistics> {
   const [usage, counters] = await Promise.all([agent.usage(containerId), readCounters(containerId, pid)]);
   if (usage === null) throw notRunning(containerId);
   return { usage, ...counters };

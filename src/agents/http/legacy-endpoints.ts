@@ -9,6 +9,7 @@ import { systemStats } from "../../contract/metrics/system-stats.ts";
 import { handleFilesRequest } from "../../http/files.ts";
 import { EMPTY_OK, respondJson, sendText } from "../../http/responses.ts";
 import { handleLoggingToggle } from "../../http/verbosity.ts";
+import type { StatusResponse } from "../agent-types.ts";
 import { type ContainerView, containerViews } from "../views/containers.ts";
 import { legacyState } from "../views/legacy-state.ts";
 import type { Json } from "../views/resources.ts";
@@ -62,7 +63,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/tepui/v1/agent/task-metrics": serveTaskMetrics,
   "/tepui/v1/agent/tunnel": serveTunnel,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),
-  "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),
+  "/tepui/v1/agent/state": json(({ agent, version }): StatusResponse => ({ version, ...agent.status() })),
 };
 
 function json(render: (api: AgentApi, query: URLSearchParams) => unknown): PathHandler {

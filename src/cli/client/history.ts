@@ -1,4 +1,5 @@
 // The history API's views at the position of `--at`, from the running cluster or from the source of `--log`.
+import type { View, ViewPath } from "../../host/history-views.ts";
 import {
   describeEntry,
   type LogSpan,
@@ -32,14 +33,15 @@ export interface HistoryClient {
   /** Where the log ends, if `--at` is later. The views then show that state. */
   readonly endsEarlier: string | null;
   /** @throws RejectedError or AccessDeniedError */
-  get(view: string, query?: Query): Promise<unknown>;
+  get<Path extends ViewPath>(view: Path, query?: Query): Promise<View<Path>>;
   /** For optional details. Does not wait for a leader, and returns undefined if the request fails. */
-  tryGet(view: string, query?: Query): Promise<unknown>;
+  tryGet<Path extends ViewPath>(view: Path, query?: Query): Promise<View<Path> | undefined>;
   /** Converts a period to the parameters `from` and `at`, and tells the user if it is outside the log. */
   period(since: LogPosition | undefined, until: LogPosition | undefined): Promise<Query>;
 }
 
-interface Backend extends Pick<HistoryClient, "isRecording" | "get" | "tryGet"> {
+interface Backend extends Record<"get" | "tryGet", (view: string, query?: Query) => Promise<unknown>> {
+  readonly isRecording: boolean;
   span(): Promise<LogSpan>;
 }
 
@@ -73,7 +75,7 @@ export async function withHistory<Value>(
 }
 
 async function warnIfUnknown(history: HistoryClient, namespace: string): Promise<void> {
-  const { names } = (await history.get("namespaces")) as { readonly names: readonly string[] };
+  const { names } = await history.get("namespaces");
   if (!names.includes(namespace)) printNotice(`the log has no namespace ${namespace} at this position`);
 }
 
@@ -90,10 +92,7 @@ function clusterBackend({ master, timeout = LEADER_TIMEOUT_SECONDS_DEFAULT }: Hi
     get,
     tryGet: (view, query) => get(view, query, 0).catch(() => undefined),
     async span() {
-      const { first, last } = (await get("span")) as Record<
-        "first" | "last",
-        Record<"index" | "time", number>
-      >;
+      const { first, last } = (await get("span")) as View<"span">;
       const now = Date.now();
       return {
         first: { index: first.index - 1, wall: first.time },
@@ -127,8 +126,9 @@ async function createClient(backend: Backend, at: LogPosition | undefined): Prom
   return {
     ...selected,
     isRecording,
-    get: (view, query) => backend.get(view, { ...selected.atQuery, ...query }),
-    tryGet: (view, query) => backend.tryGet(view, { ...selected.atQuery, ...query }),
+    get: (view, query) => backend.get(view, { ...selected.atQuery, ...query }) as Promise<View<typeof view>>,
+    tryGet: (view, query) =>
+      backend.tryGet(view, { ...selected.atQuery, ...query }) as Promise<View<typeof view>>,
     async period(since, until) {
       if ((since ?? until) === undefined) return {};
       const span = await backend.span();

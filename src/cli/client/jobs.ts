@@ -1,88 +1,20 @@
 // Types and requests for the jobs API (`/v1/jobs`), which the services process serves.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { TaskCounts } from "../../frameworks/jobs/core/summary.ts";
-import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
+import type { renderJob, renderRun } from "../../frameworks/jobs/api/render.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
-import type { TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import { NotFoundError, type ServicesClient } from "./services.ts";
 
-export interface JobView {
-  readonly id: string;
-  readonly description?: string;
-  readonly dependencies?: readonly { readonly id: string }[];
-  readonly run: {
-    readonly cpus: number;
-    readonly mem: number;
-    readonly cmd?: string;
-    readonly args?: readonly string[];
-    readonly instances?: number;
-    readonly configs?: readonly ConfigFile[];
-    readonly docker?: { readonly image: string };
-    readonly ucr?: { readonly image: { readonly id: string } };
-  };
-  readonly schedules: readonly ScheduleView[];
-  readonly activeRuns?: readonly RunView[];
-  readonly history?: HistoryView;
-}
+export type JobView = ReturnType<typeof renderJob>;
+export type ScheduleView = JobView["schedules"][number];
 
-export interface ScheduleView {
-  readonly id: string;
-  readonly cron?: string;
-  readonly dayMatch?: string;
-  readonly interval?: string;
-  readonly timezone: string;
-  readonly enabled: boolean;
-  readonly nextRunAt?: string;
-}
+/** What active and finished runs have in common. */
+export type RunSummary = Omit<FinishedRunView, "finishedAt" | "stopped" | "tasks">;
 
-interface HistoryView {
-  readonly definedBy?: string;
-  readonly successCount: number;
-  readonly failureCount: number;
-  /** A part of `failureCount`. */
-  readonly stoppedCount?: number;
-  readonly successfulFinishedRuns: readonly FinishedRunView[];
-  readonly failedFinishedRuns: readonly FinishedRunView[];
-}
+type FinishedRunView = NonNullable<JobView["history"]>["failedFinishedRuns"][number];
 
-export interface RunSummary extends TaskExit {
-  readonly id: string;
-  readonly createdAt: string;
-  readonly counts?: TaskCounts;
-  readonly owner?: string;
-  readonly hold?: { readonly by?: string };
-  readonly after?: readonly string[];
-  readonly gang?: boolean;
-  readonly revocable?: boolean;
-  readonly failedIndices?: string;
-  readonly failures?: readonly TaskView[];
-  readonly preemptions?: number;
-  readonly drains?: number;
-  readonly message?: string;
-}
-
-interface FinishedRunView extends RunSummary {
-  readonly finishedAt: string;
-  readonly stopped?: boolean;
-  readonly tasks: readonly string[];
-}
-
-export interface TaskView extends TaskExit {
-  readonly id: string;
-  readonly index?: number;
-  readonly status: string;
-  readonly host: string;
-  readonly agentId?: string;
-  readonly message?: string;
-}
-
-export interface RunView extends RunSummary {
-  readonly frameworkId?: string;
-  readonly status: "INITIAL" | "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED";
-  readonly completedAt: string | null;
-  readonly tasks: readonly TaskView[];
-}
+export type TaskView = RunView["tasks"][number];
+export type RunView = ReturnType<typeof renderRun> & { readonly frameworkId?: string };
 
 /** The framework name under which jobs run. */
 export const JOBS_FRAMEWORK = "jobs";
@@ -116,7 +48,7 @@ function getWithRuns<Body>(client: ServicesClient, path: string, hasTasks: boole
 
 export interface ListedRun extends RunSummary {
   readonly status: RunView["status"];
-  readonly finishedAt?: string;
+  readonly finishedAt?: string | null;
   readonly stopped?: boolean;
 }
 

@@ -9,6 +9,7 @@ import {
 } from "../../contract/calls/election-errors.ts";
 import { type Call, type Output, type RouteName, routeRequest } from "../../contract/calls/route-request.ts";
 import { currentMembers, knownMasters } from "../../contract/known-masters.ts";
+import type { View, ViewPath } from "../../host/history-views.ts";
 import { NewLeaderError, requestWatched, trackerFor } from "./elections.ts";
 import {
   AccessDeniedError,
@@ -209,6 +210,11 @@ export function retryOnLeader<T>(
 export class StillLoadingError extends Error {}
 
 /** A read-only request, retried across leader changes. @throws StillLoadingError, or as `findLeader` and `expectOk` */
+export function queryLeader<Path extends ViewPath>(
+  path: `/tepui/v1/history/${Path}`,
+  target: ClusterTarget,
+): Promise<View<Path>>;
+export function queryLeader(path: string, target: ClusterTarget, body?: object): Promise<unknown>;
 export async function queryLeader(path: string, target: ClusterTarget, body?: object): Promise<unknown> {
   return JSON.parse(await readLeader(path, target, body));
 }

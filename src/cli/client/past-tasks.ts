@@ -9,12 +9,6 @@ interface Row {
   readonly task: LegacyTask;
 }
 
-interface Page {
-  readonly index: number;
-  readonly total: number;
-  readonly rows: readonly Row[];
-}
-
 /** The masters reduce it to their own limit. */
 const PAGE_ROWS = 1_000_000;
 
@@ -37,8 +31,8 @@ async function fetchRows(history: HistoryClient): Promise<readonly Row[]> {
   const rows: Row[] = [];
   for (let samePosition = {}; ;) {
     const query = { ...samePosition, offset: `${rows.length}`, limit: `${PAGE_ROWS}` };
-    const page = (await history.get("task-statuses", query)) as Page;
-    pushAll(rows, page.rows);
+    const page = await history.get("task-statuses", query);
+    pushAll(rows, page.rows as readonly object[] as readonly Row[]);
     if (page.rows.length === 0 || rows.length >= page.total) return rows;
     samePosition = { at: `${page.index}` };
   }

@@ -1,9 +1,8 @@
 // Types and requests for `/v1/runs`, which addresses submissions and the runs of jobs by their ids.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RunsResponse } from "../../frameworks/jobs/api/runs.ts";
+import type { RunDetail, Runs } from "../../frameworks/jobs/api/runs.ts";
 import { RUNS_PER_REQUEST_MAX } from "../../frameworks/jobs/core/limits.ts";
-import type { RunCause, RunResult } from "../../frameworks/jobs/core/model.ts";
 import type { RunUpdate } from "../../frameworks/jobs/definitions/run-requests.ts";
 import { formatValidationError } from "../../host/definitions/client.ts";
 import { flagOfField } from "../../host/definitions/field-flags.ts";
@@ -12,26 +11,12 @@ import { AccessDeniedError, isAccessDenied } from "./http.ts";
 import { POLL_MS, type RunView } from "./jobs.ts";
 import type { ServicesClient } from "./services.ts";
 
-export interface RunDetail extends RunView {
-  readonly jobId: string;
-  readonly isSubmission: boolean;
-  readonly trigger: RunCause["kind"];
-  readonly outcome: RunResult["outcome"] | null;
-  readonly command: string;
-  readonly role: string;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly gpus: number;
-  readonly priority: number;
-  readonly timeLimitSeconds: number | null;
-}
-
-export type Runs = RunsResponse<RunDetail>;
+export type { RunDetail, Runs };
 
 const PATH = "/v1/runs";
 
 export function submitRun(client: ServicesClient, body: object): Promise<RunDetail> {
-  return client.send<RunDetail>("POST", PATH, body);
+  return client.send("POST", PATH, body);
 }
 
 /** Oldest first. */
@@ -39,7 +24,7 @@ export function queryRuns(
   client: ServicesClient,
   query: Readonly<Record<string, string>> = {},
 ): Promise<Runs> {
-  return client.get<Runs>(`${PATH}?${new URLSearchParams(query)}`);
+  return client.get(`${PATH}?${new URLSearchParams(query)}`);
 }
 
 export function fetchRuns(client: ServicesClient, ids: readonly string[]): Promise<Runs> {
@@ -53,7 +38,7 @@ export function changeRuns(
   update: RunUpdate = {},
 ): Promise<Runs> {
   return inBatches(ids, (batch) =>
-    client.send<Runs>("POST", `${PATH}/actions/${action}`, { ...update, ids: batch }),
+    client.send("POST", `${PATH}/actions/${action}`, { ...update, ids: batch }),
   );
 }
 

@@ -18,7 +18,7 @@ export interface TimelineRange {
 
 /** Returns the newest `limit` lines. @throws Error if the master would ignore the query */
 export async function fetchTimeline(
-  get: (view: string, query: Query) => Promise<unknown>,
+  get: (view: "timeline", query: Query) => Promise<unknown>,
   query: Query,
   limit = Infinity,
 ): Promise<TimelineRange> {

@@ -43,3 +43,25 @@ export type ParameterOf<Spec, Kind extends "required" | "query"> =
 export type SegmentOf<Name> = Name extends `${string}{${infer Segment}}${infer Rest}`
   ? (Segment extends `${infer Bare}+` ? Bare : Segment) | SegmentOf<Rest>
   : never;
+
+/** The paths that a name matches. The value of `{name+}` may be an absolute id, which supplies the slash. */
+type Pattern<Name extends string> = Name extends `${infer Head}/{${infer Segment}}${infer Rest}`
+  ? `${Head}${Segment extends `${string}+` ? "" : "/"}${string}${Pattern<Rest>}`
+  : Name;
+
+/** The requests that a table of response types covers, with or without a query. */
+export type RequestIn<Table> = `${Pattern<keyof Table & string>}${"" | `?${string}`}`;
+
+/** The same for one method, if the names of the table start with theirs. */
+export type PathIn<Table, Method extends string> =
+  Extract<RequestIn<Table>, `${Method} ${string}`> extends `${Method} ${infer Path}` ? Path : never;
+
+/** Looks up the response type for a request, which may be a template literal. */
+export type ResponseIn<Table, Request> = Request extends `${infer Path}?${string}`
+  ? ResponseIn<Table, Path>
+  : Request extends keyof Table
+    ? Table[Request]
+    : OrUnknown<
+        { [Name in keyof Table]: Request extends Pattern<Name & string> ? Table[Name] : never }[keyof Table]
+      >;
+type OrUnknown<Type> = [Type] extends [never] ? unknown : Type;

@@ -24,7 +24,7 @@ interface DefinitionQuery {
 }
 
 /** Returns null for an unknown id or version. */
-export function definitionView(state: ClusterState, query: DefinitionQuery, inflate: Inflate): object | null {
+export function definitionView(state: ClusterState, query: DefinitionQuery, inflate: Inflate) {
   const { id, isRedacted } = query;
   if (!id.startsWith("/")) {
     const job = readRecord(state, "jobs", `job/${id}`, inflate);

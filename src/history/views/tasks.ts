@@ -35,6 +35,8 @@ const FIELDS = {
   changedAt: ({ task }) => (task.unacknowledged ?? task.statuses.at(-1))?.at ?? task.launchedAt,
 } satisfies Readonly<Record<string, (context: TaskContext) => Cell>>;
 
+type Fields = { [Name in keyof typeof FIELDS]: ReturnType<(typeof FIELDS)[Name]> };
+
 export function taskList(state: ClusterState, query: ListQuery, decoders: Decoders) {
   const fields: Readonly<Record<string, (context: TaskContext) => Cell>> = FIELDS;
   const cell = (context: TaskContext, field: string) =>
@@ -74,7 +76,7 @@ export function taskStatusList(
 
 function taskRow(context: TaskContext, decoders: Decoders) {
   return {
-    ...Object.fromEntries(Object.entries(FIELDS).map(([name, read]) => [name, read(context)])),
+    ...(Object.fromEntries(Object.entries(FIELDS).map(([name, read]) => [name, read(context)])) as Fields),
     ...outcomeOf(context.state, context.framework, context.task, decoders),
   };
 }

@@ -30,7 +30,7 @@ export function whyBrief(
   subject: WhySubject,
   requested: Resources | null,
   decode?: DecodeMessage,
-): object | null {
+) {
   const framework = state.frameworks.get(subject.frameworkId);
   const declared =
     "taskId" in subject || visibleDemands(state, subject.frameworkId).length > 0

@@ -22,8 +22,6 @@ import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { WORKLOAD_TASKS_MAX } from "../limits.ts";
 import { lifetimeOf } from "./services.ts";
 
-export type WorkloadTasks = NonNullable<ReturnType<typeof workloadTasks>>;
-
 export interface WorkloadTask {
   readonly id: string;
   readonly frameworkId: string;

@@ -1,12 +1,26 @@
 // The interface of a client of the services API, and the text of its errors.
+import type { PathIn, ResponseIn } from "../../contract/calls/route.ts";
+import type { RunsResponses } from "../../frameworks/jobs/api/runs.ts";
+import type { IngressResponses } from "../../frameworks/services/api/handlers/ingress.ts";
+import type { ServicesResponses } from "../../frameworks/services/api/responses.ts";
 import { describeErrors } from "../../frameworks/services/definitions/input/messages.ts";
 import type { Detail, RejectionBody } from "../../frameworks/shared/definitions/rejection.ts";
 
+type Responses = ServicesResponses & IngressResponses & RunsResponses;
+type Change = "POST" | "PUT" | "DELETE";
+
+/** Tepui's own routes get their response type from the path. For those of Marathon and Metronome, the caller names it. */
 export interface ServicesClient {
   /** @throws NotFoundError, RejectedError, or Error if the API is unreachable */
-  readonly get: <T>(path: string) => Promise<T>;
+  get<Path extends PathIn<Responses, "GET">>(path: Path): Promise<ResponseIn<Responses, `GET ${Path}`>>;
+  get<T>(path: string): Promise<T>;
   /** Never retried, because a request without a response may have been applied. @throws as `get` */
-  readonly send: <T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) => Promise<T>;
+  send<Method extends Change, Path extends PathIn<Responses, Change>>(
+    method: Method,
+    path: Path,
+    body?: unknown,
+  ): Promise<ResponseIn<Responses, `${Method} ${Path}`>>;
+  send<T>(method: Change, path: string, body?: unknown): Promise<T>;
 }
 
 /** What a request may remove because its definitions omit it. */

@@ -136,9 +136,7 @@ export async function checkClaims(
   const claims = addedClaims(before, after);
   if (claims.length === 0) return;
   // A viewer may not use the route.
-  const response = await client
-    .send<{ readonly refusal?: string }>("POST", "/v2/discovery/claims", claims)
-    .catch(() => undefined);
+  const response = await client.send("POST", "/v2/discovery/claims", claims).catch(() => undefined);
   if (response?.refusal !== undefined) throw new Error(response.refusal);
 }
 

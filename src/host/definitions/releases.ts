@@ -81,11 +81,11 @@ export function fetchApplication(
   return client.get(`${pathOf(id)}${queryOf({ release })}`);
 }
 
-function pathOf(id: string): string {
+function pathOf(id: string): `/v2/applications${string}` {
   return `/v2/applications${id.split("/").map(encodeURIComponent).join("/")}`;
 }
 
-function queryOf(parameters: Readonly<Record<string, boolean | number | undefined>>): string {
+function queryOf(parameters: Readonly<Record<string, boolean | number | undefined>>): `?${string}` {
   const given = Object.entries(parameters).flatMap(([name, value]) => (value ? [[name, String(value)]] : []));
   return `?${new URLSearchParams(given)}`;
 }

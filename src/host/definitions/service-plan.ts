@@ -1,11 +1,12 @@
 // Compares definitions of apps, pods and groups with the deployed ones, and sends them.
+import type { DeploymentResult } from "../../frameworks/services/api/responses.ts";
 import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
 import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
 import { type Removals, type ServicesClient, strictQuery } from "./client.ts";
 import { definedIds } from "./defined-ids.ts";
 import type { DefinitionItem } from "./definition-files.ts";
 import { type CurrentDefinitions, fetchCurrentDefinitions, previewChanges, prunableIds } from "./preview.ts";
-import type { DeploymentResult, DeploymentView } from "./service-types.ts";
+import type { DeploymentView } from "./service-types.ts";
 
 export type ServicePlan = Awaited<ReturnType<typeof planServices>>;
 

@@ -2,16 +2,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FRAMEWORK_DOWN_MS } from "../../explain/problems/limits.ts";
 import type { Problem } from "../../explain/problems/problem.ts";
+import type { HistoryViews } from "../../history/index.ts";
 import { ok, type Result } from "../../kernel/result.ts";
 
 const POLL_MS = 500;
-
-interface ProblemsView {
-  /** The wall-clock time of the latest log entry. */
-  readonly time: number;
-  readonly problems: readonly Problem[];
-  readonly reconnecting: readonly string[];
-}
 
 /** Waits until the built-in frameworks that have just disconnected are either back or count as down. */
 export async function readProblemList(
@@ -24,7 +18,7 @@ export async function readProblemList(
     // This machine's clock may be behind the leader's.
     const body = await read(`/tepui/v1/history/problems?now=${Math.max(Date.now(), logTime + waitedMs)}`);
     if (!body.ok) return body;
-    const { time, problems, reconnecting } = JSON.parse(body.value) as ProblemsView;
+    const { time, problems, reconnecting } = JSON.parse(body.value) as HistoryViews["problems"];
     if (reconnecting.length === 0 || waitedMs > FRAMEWORK_DOWN_MS) return ok(problems);
     logTime ||= time;
     await sleep(POLL_MS);

@@ -72,7 +72,7 @@ export function localClient(api: () => Pick<ServicesApi, "request">): ServicesCl
     if (reply.status >= 300) throw new RequestError(reply.status, formatErrorResponse(text));
     return (text === "" ? undefined : JSON.parse(text)) as Body;
   };
-  return { get: (path) => send("GET", path), send };
+  return { get: <Body>(path: string) => send<Body>("GET", path), send };
 }
 
 function textOf({ content }: Reply): string {

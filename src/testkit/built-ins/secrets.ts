@@ -1,5 +1,3 @@
-// Sets a secret in a simulated cluster, and rolls it out.
-import type { SecretRollout } from "../../contract/calls/secrets.ts";
 import type { ClusterWorld } from "../world.ts";
 import { TIMEOUT_MS, waitForDeployments, withRetries } from "./requests.ts";
 
@@ -14,7 +12,7 @@ export async function setSecret(
   await withRetries(world, (client) => client.send("PUT", `/v2/secrets/${path}`, { value }));
   if (!restart) return;
   const { updated } = await withRetries(world, (client) =>
-    client.send<SecretRollout>("POST", `/v2/secret-rollouts/${path}`),
+    client.send("POST", `/v2/secret-rollouts/${path}`),
   );
   await waitForDeployments(
     world,

@@ -7,7 +7,7 @@ import type { StatsRow } from "./stats.ts";
 /** The number of points per series, enough for a full-width chart. */
 const POINTS = 100;
 
-export function whatifView(report: WhatifReport): object {
+export function whatifView(report: WhatifReport) {
   const { from, until, baseline, other } = report;
   const isRole = ({ frameworkId }: StatsRow): boolean => frameworkId === null;
   const before = baseline.rows.filter(isRole);

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect } from "vitest";
 import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
-import type { MemberView } from "../../../src/frameworks/services/api/handlers/members.ts";
+import type { ServiceMember } from "../../../src/frameworks/services/api/responses.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clusterTests } from "../cluster/tests.ts";
@@ -54,7 +54,7 @@ async function start(cluster: Cluster, fields: object = {}): Promise<User> {
   return kim;
 }
 
-async function members(user: User): Promise<readonly MemberView[]> {
+async function members(user: User): Promise<readonly ServiceMember[]> {
   return JSON.parse(await user.get("/v2/members/shop/db")).members;
 }
 

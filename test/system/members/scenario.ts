@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFailed, test, vi } from "vitest";
-import type { MemberView } from "../../../src/frameworks/services/api/handlers/members.ts";
+import type { ServiceMember } from "../../../src/frameworks/services/api/responses.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { type StandIn, storeStandIns } from "../../images/stand-in.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
@@ -81,7 +81,7 @@ export class Run {
     await this.shell(`tepui apply -f ${file}`);
   }
 
-  async members(): Promise<readonly MemberView[]> {
+  async members(): Promise<readonly ServiceMember[]> {
     const url = `https://${this.cluster.masters[0]?.address}:5059/v2/members/shop/${this.#database.name}`;
     return JSON.parse(await this.asAdmin(`${CURL} ${url}`)).members;
   }
@@ -155,7 +155,7 @@ async function spreadAgain(run: Run): Promise<void> {
 }
 
 /** The machine returns with an empty disk. @returns the member that it had */
-async function loseDisk(run: Run): Promise<MemberView> {
+async function loseDisk(run: Run): Promise<ServiceMember> {
   const { cluster } = run;
   const all = await run.members();
   const server = assertDefined(cluster.servers.at(-1), "a server without a master");

@@ -172,7 +172,7 @@ test.each([
   [{ error: "no space", isStale: false }, ["warning The last backup of master m1 failed: no space."]],
   [{ error: null, isStale: true }, ["critical Master m1 has no recent backup."]],
 ])("the web UI reports the backup state %j", (backup, expected) => {
-  const own = { ...statusOf("m1", "m1", 1, []), backup };
+  const own = { ...statusOf("m1", "m1", 1, []), backup } as MasterStatus;
   const masters = liveMasters(mastersView(new Cluster().state, 0), { own, byId: { m1: own } });
   expect(masterProblems(masters, 0).map(({ severity, text }) => `${severity} ${text}`)).toEqual(expected);
 });
@@ -217,8 +217,8 @@ function statusOf(
     term: 2,
     leader: leader === null ? null : { id: leader },
     commitIndex: 5,
-    members,
-  };
+    members: members as readonly object[],
+  } as MasterStatus;
 }
 
 test.each([

@@ -14,7 +14,7 @@ export function useNamespaceChoices(
 ): readonly string[] {
   const { namespace: selected } = useUiLocation();
   const { memberships = [] } = useIdentity() ?? {};
-  const { names = [] } = useView<{ names: readonly string[] }>("namespaces", { namespace: "" }).data ?? {};
+  const { names = [] } = useView("namespaces", { namespace: "" }).data ?? {};
   const own = memberships.filter(({ role }) => roles.includes(role)).map(({ namespace }) => namespace);
   const choices = isAllowedEverywhere ? ["", ...names] : own;
   return selected === "" ? choices : choices.filter((name) => name === selected);

@@ -16,17 +16,14 @@ import { useHistoryQuery } from "../api/history.ts";
 import { useIsAllowed, useIsMember } from "../api/identity.ts";
 import { usePolled } from "../api/polled.ts";
 import { proxyRequest } from "../api/proxy.ts";
+import type { View } from "../api/views.ts";
 import { ErrorMessage } from "../components/status.tsx";
 import { type Column, LocalTable } from "../components/table.tsx";
 import { formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { NamespaceField, useNamespaceChoices } from "./namespace-field.tsx";
 
-interface SecretHistory {
-  readonly name: string;
-  readonly setAt?: number | null;
-  readonly setBy?: string | null;
-}
+type SecretHistory = Partial<Pick<View<"secrets">["secrets"][number], "setAt" | "setBy">>;
 
 type Secret = SecretHistory & SecretView;
 
@@ -66,12 +63,8 @@ export function SecretsPage() {
   const isMember = useIsMember();
   const isAllowedEverywhere = useIsAllowed([["change", "service", "/"]], !isMember) === true;
   const choices = useNamespaceChoices(isAllowedEverywhere, ["developer", "admin"]);
-  const { data, error } = usePolled(
-    PATH,
-    () => proxyRequest<{ secrets: readonly Secret[] }>(PATH),
-    REFRESH_MS,
-  );
-  const history = useHistoryQuery<{ secrets: readonly SecretHistory[] }>("secrets", {}, true).data;
+  const { data, error } = usePolled(PATH, () => proxyRequest(PATH), REFRESH_MS);
+  const history = useHistoryQuery("secrets", {}, true).data;
   const byName = new Map(history?.secrets.map((each) => [each.name, each]));
   const secrets = data?.secrets.map((each) => ({ ...byName.get(each.name), usedBy: [], ...each }));
   return (

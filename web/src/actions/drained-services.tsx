@@ -1,15 +1,10 @@
 // Shows where a drain would move an agent's services, and what cannot move.
 
-import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
 import { useHistoryQuery } from "../api/history.ts";
 
 /** A drain affects all namespaces, whichever the page shows. */
 export function DrainedServices({ id }: { readonly id: string }) {
-  const { data, error } = useHistoryQuery<DrainPlan>(
-    `drain/${encodeURIComponent(id)}`,
-    { namespace: "" },
-    true,
-  );
+  const { data, error } = useHistoryQuery(`drain/${encodeURIComponent(id)}`, { namespace: "" }, true);
   if (error !== null) return <p className="error">Cannot check where the services would go: {error}</p>;
   if (data === null) return <p className="muted">Looking for room on the other agents…</p>;
   if (data.workloads.length === 0) return null;

@@ -19,9 +19,7 @@ export function usePermissions(path: string): Permissions {
 
 /** The scheduler chooses the version, unless the query names one. */
 async function rollBack(id: string, query = ""): Promise<string> {
-  const { services } = await proxyRequest<{
-    readonly services: readonly { readonly id: string; readonly restoredVersion?: string }[];
-  }>(`services/v2/rollbacks${id}?${query}`, "POST");
+  const { services } = await proxyRequest(`services/v2/rollbacks${id}?${query}`, "POST");
   const sentences = services.map(({ id: path, restoredVersion }) =>
     restoredVersion === undefined
       ? `Deleting ${path.slice(1)}, which the deployment had created.`

@@ -1,5 +1,6 @@
 // Queries to the master's history API. A live query is refetched when the part of the cluster state that it depends on changes.
 import { keepPreviousData, type QueryFunctionContext, useIsFetching, useQuery } from "@tanstack/react-query";
+import type { Page } from "../../../src/history/views/paginate.ts";
 import { useUiLocation } from "../navigation.ts";
 import { isRecording } from "../recording.ts";
 import { apiFetch } from "./credential.ts";
@@ -7,9 +8,10 @@ import { checkAccess, latestIndex } from "./live-updates.ts";
 import { HttpError } from "./proxy.ts";
 import { queryClient } from "./query-client.ts";
 import { RefetchLimiter, sleep } from "./refetch-limiter.ts";
+import type { ListPath, RowOf, View, ViewPath } from "./views.ts";
 
-interface ViewResult<View> {
-  readonly data: View | null;
+interface ViewResult<Data> {
+  readonly data: Data | null;
   /** Why `data` is missing or out of date. */
   readonly error: string | null;
   /** The object does not exist at that point in time, or the user may not view it. */
@@ -17,7 +19,7 @@ interface ViewResult<View> {
 }
 
 type Params = Readonly<Record<string, string>>;
-type HistoryKey = readonly ["history", "live" | "fixed", path: string, params: Params];
+type HistoryKey<Path = string> = readonly ["history", "live" | "fixed", path: Path, params: Params];
 
 const RETRY_MS = 1_000;
 /** Without a timeout, a request to a host that lost power would hang for as long as the browser keeps the connection. */
@@ -28,22 +30,27 @@ const EXPLANATION_MS_PER_WORKLOAD = 200;
 const EXPLANATION_INTERVAL_MS_MAX = 10_000;
 
 /** Queries a view at the point in time in the URL, or live if the URL has none. */
-export function useView<View>(path: string, params: Params = {}): ViewResult<View> {
+export function useView<Path extends ViewPath>(path: Path, params: Params = {}): ViewResult<View<Path>> {
   const { at } = useUiLocation();
   return useHistoryQuery(path, { ...params, at }, at === "");
+}
+
+/** `useView` for code that works with any list. */
+export function useList<Path extends ListPath>(path: Path, params: Params) {
+  return useView(path, params) as ViewResult<unknown> as ViewResult<Page<RowOf<Path>>>;
 }
 
 /**
  * Narrows the view to the namespace in the URL, unless `params` has its own. When the parameters change, the previous
  * result stays until the new one has arrived.
  */
-export function useHistoryQuery<View>(
-  path: string,
+export function useHistoryQuery<Path extends ViewPath>(
+  path: Path,
   params: Params,
   isLive: boolean,
-): ViewResult<View> & { readonly isLoading?: boolean } {
+): ViewResult<View<Path>> & { readonly isLoading?: boolean } {
   const { namespace } = useUiLocation();
-  const queryKey: HistoryKey = ["history", isLive ? "live" : "fixed", path, { namespace, ...params }];
+  const queryKey: HistoryKey<Path> = ["history", isLive ? "live" : "fixed", path, { namespace, ...params }];
   const {
     data: result,
     failureReason,
@@ -51,7 +58,7 @@ export function useHistoryQuery<View>(
     isPlaceholderData,
   } = useQuery({
     queryKey,
-    queryFn: loadView<View>,
+    queryFn: loadView<Path>,
     placeholderData: keepPreviousData,
     staleTime: Number.POSITIVE_INFINITY,
     retry: true,
@@ -79,12 +86,12 @@ export function useIsOutdated(): boolean {
 }
 
 /** @param minIndex a cached response that includes this log index is acceptable; 0 requires the latest state */
-export async function fetchView<View>(
-  path: string,
+export async function fetchView<Path extends ViewPath>(
+  path: Path,
   params: Params,
   signal: AbortSignal | null = null,
   minIndex = 0,
-): Promise<View> {
+): Promise<View<Path>> {
   const search = new URLSearchParams(Object.entries(params).filter(([, value]) => value !== ""));
   const response = await apiFetch(`/tepui/v1/history/${path}?${search}`, {
     headers: { Accept: "application/json", ...(minIndex > 0 ? { "Tepui-As-Of": String(minIndex) } : {}) },
@@ -92,14 +99,14 @@ export async function fetchView<View>(
   });
   if (response.status === 401 || response.status === 403) void checkAccess();
   if (!response.ok) throw new HttpError(response.status, await response.text());
-  return (await response.json()) as View;
+  return (await response.json()) as View<Path>;
 }
 
 /** Throws only errors that are worth a retry: network errors and 503. Any other error response is a result. */
-async function loadView<View>({
+async function loadView<Path extends ViewPath>({
   queryKey,
   signal,
-}: QueryFunctionContext<HistoryKey>): Promise<ViewResult<View>> {
+}: QueryFunctionContext<HistoryKey<Path>>): Promise<ViewResult<View<Path>>> {
   const [, mode, path, params] = queryKey;
   if (mode === "fixed") await sleep(DEBOUNCE_MS);
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
@@ -107,14 +114,14 @@ async function loadView<View>({
   try {
     return {
       data: await limiterFor(queryKey).track(
-        () => fetchView<View>(path, params, deadline, minIndex),
+        () => fetchView(path, params, deadline, minIndex),
         (view) => (path === "waiting" ? explanationIntervalMs(view as { readonly total: number }) : 0),
       ),
       error: null,
     };
   } catch (error) {
     if (!(error instanceof HttpError) || error.status === 503) throw error;
-    const previous = queryClient.getQueryData<ViewResult<View>>(queryKey)?.data ?? null;
+    const previous = queryClient.getQueryData<ViewResult<View<Path>>>(queryKey)?.data ?? null;
     const isMissing = error.status === 404;
     return { data: isMissing ? null : previous, error: error.message, isMissing };
   }

@@ -1,5 +1,9 @@
 // Requests that the master serving the web UI proxies to the leader, an agent or the services framework.
+import type { PathIn, ResponseIn } from "../../../src/contract/calls/route.ts";
+import type { ServicesResponses } from "../../../src/frameworks/services/api/responses.ts";
 import { apiFetch } from "./credential.ts";
+
+type Method = "GET" | "POST" | "PUT" | "DELETE";
 
 /** An error response. The message is the server's. */
 export class HttpError extends Error {
@@ -24,11 +28,13 @@ export function proxyUrl(path: string): string {
 }
 
 /** @param path such as `leader/tasks` or `services/v2/apps` @throws HttpError, or Error if the master is unreachable */
-export async function proxyRequest<Body>(
-  path: string,
-  method: "GET" | "POST" | "PUT" | "DELETE" = "GET",
+export function proxyRequest<Path extends PathIn<ServicesResponses, Method>, Used extends Method = "GET">(
+  path: `services${Path}`,
+  method?: Used,
   body?: object,
-): Promise<Body> {
+): Promise<ResponseIn<ServicesResponses, `${Used} ${Path}`>>;
+export function proxyRequest<Body>(path: string, method?: Method, body?: object): Promise<Body>;
+export async function proxyRequest<Body>(path: string, method: Method = "GET", body?: object): Promise<Body> {
   const headers = {
     Accept: "application/json",
     ...(body === undefined ? {} : { "Content-Type": "application/json" }),

@@ -1,7 +1,7 @@
 // Rolls back and removes an application. Each dialog shows the server's dry run before it can be confirmed.
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
-import type { PartChange, ReleaseResponse } from "../../../src/contract/calls/releases.ts";
+import type { PartChange } from "../../../src/contract/calls/releases.ts";
 import { formatFieldChange } from "../../../src/frameworks/shared/definitions/diff-fields.ts";
 import { Action } from "../actions/action.tsx";
 import { usePermissions } from "../actions/service-actions.tsx";
@@ -11,8 +11,7 @@ import { applicationPath } from "./api.ts";
 import { PartLink } from "./links.tsx";
 
 export function RollBackApplication({ id }: { readonly id: string }) {
-  const send = (query: string) =>
-    proxyRequest<ReleaseResponse>(`${applicationPath(id)}/rollback?${query}`, "POST");
+  const send = (query: string) => proxyRequest(`${applicationPath(id)}/rollback?${query}`, "POST");
   const { data: plan, mutateAsync: dryRun } = useMutation({ mutationFn: () => send("dryRun=true") });
   const rollBack = async (force: boolean): Promise<string> => {
     // With the number, a release that finishes while the dialog is open cannot change the target.
@@ -38,7 +37,7 @@ export function RollBackApplication({ id }: { readonly id: string }) {
 
 export function RemoveApplication({ id }: { readonly id: string }) {
   const [deletesVolumes, setDeletesVolumes] = useState(false);
-  const send = (query: string) => proxyRequest<ReleaseResponse>(`${applicationPath(id)}?${query}`, "DELETE");
+  const send = (query: string) => proxyRequest(`${applicationPath(id)}?${query}`, "DELETE");
   const { data: plan, mutateAsync: dryRun } = useMutation({
     mutationFn: () => send("dryRun=true&volumes=true"),
     onMutate: () => setDeletesVolumes(false),

@@ -5,7 +5,7 @@ import { proxyRequest } from "../api/proxy.ts";
 const REFRESH_MS = 3_000;
 
 /** @param id empty for the list */
-export function applicationPath(id: string): string {
+export function applicationPath(id: string): `services/v2/applications${string}` {
   return `services/v2/applications${id.split("/").map(encodeURIComponent).join("/")}`;
 }
 

@@ -1,6 +1,7 @@
 // The list of applications, and an application's page with its releases.
 import { namespaceNameOf } from "../../../src/access/namespaces.ts";
 import type { ApplicationView, ReleaseView } from "../../../src/contract/calls/releases.ts";
+import type { ServicesResponses } from "../../../src/frameworks/services/api/responses.ts";
 import { HttpError } from "../api/proxy.ts";
 import { Loading, StateLabel } from "../components/status.tsx";
 import { type Column, LocalTable } from "../components/table.tsx";
@@ -82,9 +83,7 @@ function rowsOf({ current, releases }: ApplicationView): readonly TableRow[] {
 export function ApplicationsPage() {
   const { namespace } = useUiLocation();
   const info = usePolledPath<{ readonly supportsReleases?: boolean }>("services/v2/info").data;
-  const { data, error } = usePolledPath<{ readonly applications: readonly ApplicationView[] }>(
-    applicationPath(""),
-  );
+  const { data, error } = usePolledPath<ServicesResponses["GET /v2/applications"]>(applicationPath(""));
   if (info !== undefined && info.supportsReleases !== true)
     return (
       <div className="empty">

@@ -1,7 +1,8 @@
 // A paginated table. The master filters, sorts and paginates, so the browser holds only one page of rows.
 import { type PointerEvent, type ReactNode, useEffect } from "react";
 import { type AnyRow, type Page, paginate } from "../../../src/history/views/paginate.ts";
-import { useView } from "../api/history.ts";
+import { useList } from "../api/history.ts";
+import type { ListPath, RowOf } from "../api/views.ts";
 import { formatNumber, formatState } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import { Chip, ListHeader } from "./list-header.tsx";
@@ -39,19 +40,19 @@ interface TableProps<Row> {
 
 const PAGE_SIZE = 50;
 
-interface ViewTableProps<Row> extends TableProps<Row> {
+interface ViewTableProps<Path extends ListPath> extends TableProps<NoInfer<RowOf<Path>>> {
   /** A list of the history API. */
-  readonly path: string;
+  readonly path: Path;
   /** Receives the rows of the displayed page. */
-  readonly onRows?: (rows: readonly Row[]) => void;
+  readonly onRows?: (rows: readonly NoInfer<RowOf<Path>>[]) => void;
 }
 
-export function Table<Row>({ path, onRows, ...props }: ViewTableProps<Row>) {
+export function Table<Path extends ListPath>({ path, onRows, ...props }: ViewTableProps<Path>) {
   const view = useTableView(props);
   const { search, sort, desc, page, filters } = view;
   const offset = String((page - 1) * PAGE_SIZE);
   const query = { ...filters, ...props.fixedFilters, search, sort, desc, offset, limit: String(PAGE_SIZE) };
-  const { data, error } = useView<Page<Row>>(path, query);
+  const { data, error } = useList(path, query);
   useEffect(() => onRows?.(data?.rows ?? []), [onRows, data]);
   return <TablePage {...props} view={view} data={data} error={error} />;
 }

@@ -1,32 +1,21 @@
 // Requests to `/v2/definitions` of the services API.
 
 import { describeErrors } from "../../../src/frameworks/services/definitions/input/messages.ts";
+import type {
+  DefinitionPreview as Preview,
+  StoredDefinition,
+} from "../../../src/frameworks/shared/api/definition-responses.ts";
 import type { Detail, RejectionBody } from "../../../src/frameworks/shared/definitions/rejection.ts";
 import { fetchView } from "../api/history.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
 import type { Kind } from "./links.tsx";
-
-export interface StoredDefinition {
-  /** Empty for a definition that does not exist yet. */
-  readonly revision: string;
-  readonly definition: object;
-}
 
 export interface DefinitionRequest extends StoredDefinition {
   /** The user has confirmed that the omitted volumes are to be unmounted. */
   readonly dropVolumes: boolean;
 }
 
-export interface Preview {
-  readonly id: string;
-  readonly before: object | null;
-  readonly after: object;
-  readonly warnings: readonly Detail[];
-  /** What a task needs, for the masters to check. */
-  readonly task?: string;
-  /** Whether a running deployment blocks the change. */
-  readonly needsForce: boolean;
-}
+export type { Preview, StoredDefinition };
 
 export interface Finding {
   /** Such as `/container/volumes(0)/mode`. */
@@ -52,9 +41,7 @@ export async function previewDefinition(
   );
   const { task, warnings } = preview;
   if (task === undefined) return preview;
-  const checked = await fetchView<{ reason: { text: string } | null }>("placement", { task }).catch(
-    () => null,
-  );
+  const checked = await fetchView("placement", { task }).catch(() => null);
   if (!checked?.reason) return preview;
   return {
     ...preview,

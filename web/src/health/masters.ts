@@ -1,39 +1,11 @@
 // Combines what the log has recorded about the masters with their live statuses.
+import type { Output } from "../../../src/contract/calls/route-request.ts";
+import type { View } from "../api/views.ts";
 
-export interface Expiry {
-  readonly what: string;
-  readonly name: string;
-  readonly at: number;
-}
+export type Expiry = MastersView["expiries"][number];
 
-interface Member {
-  readonly id: string;
-  readonly apiAddress: string;
-  readonly kind: "voter" | "leaving" | "learner";
-  readonly progress: { readonly match: number; readonly isResponding?: boolean } | null;
-}
-
-interface Disk {
-  readonly sizeBytes: number;
-  readonly freeBytes: number;
-  readonly pressure: "none" | "low" | "full";
-}
-
-export interface MasterStatus {
-  readonly self: string;
-  readonly version?: string;
-  readonly role: string;
-  readonly term: number;
-  readonly leader: { readonly id: string } | null;
-  readonly commitIndex: number;
-  readonly impediment?: string | null;
-  readonly expiries?: readonly Expiry[];
-  readonly disk?: Disk | null;
-  readonly archive?: { readonly gapUntilMs?: number } | null;
-  readonly backup?: { readonly error: string | null; readonly isStale: boolean } | null;
-  readonly uiPort?: number | null;
-  readonly members: readonly Member[];
-}
+export type MasterStatus = Output<"ANY /tepui/v1/status">;
+type Member = MasterStatus["members"][number];
 
 export interface MasterStatuses {
   /** Of the master that served the UI. */
@@ -42,16 +14,7 @@ export interface MasterStatuses {
   readonly byId: Readonly<Record<string, MasterStatus | "unreachable" | "unknown">>;
 }
 
-export interface MastersView {
-  readonly leader: { readonly id: string; readonly term: number } | null;
-  readonly conditions: readonly {
-    readonly id: string;
-    readonly type: string;
-    readonly since: number;
-    readonly voters?: readonly string[];
-  }[];
-  readonly expiries: readonly Expiry[];
-}
+export type MastersView = Pick<View<"masters">, "leader" | "conditions" | "expiries">;
 
 export interface Master {
   readonly id: string;
@@ -61,14 +24,14 @@ export interface Master {
   readonly state: "healthy" | "lagging" | "down";
   /** When the state was recorded, if it was. */
   readonly since?: number | undefined;
-  readonly diskPressure: Disk["pressure"];
+  readonly diskPressure: NonNullable<MasterStatus["disk"]>["pressure"];
   /** Live only, like `status`: the committed entries that it lacks. */
   readonly lag?: number | undefined;
   readonly status?: MasterStatus | undefined;
 }
 
 export interface Masters {
-  readonly leader: MastersView["leader"];
+  readonly leader: { readonly id: string; readonly term: number } | null;
   readonly all: readonly Master[];
   /** Of clients, and of the masters' own certificate files. */
   readonly expiries: readonly (Expiry & { readonly master?: string })[];

@@ -3,7 +3,6 @@
 import { useEffect, useState } from "react";
 import { useView } from "../api/history.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
-import type { View } from "../api/views.ts";
 import { Icon } from "../components/icons.tsx";
 import { Link } from "../components/link.tsx";
 import { formatCause, formatCount, formatTimestamp } from "../format.ts";
@@ -15,15 +14,13 @@ import "./health.css";
 /** How often the card asks whether a framework that is reconnecting counts as down. */
 const RECONNECTING_POLL_MS = 2_000;
 
-type ProblemsView = View<"problems">;
-
 export function ProblemsCard() {
   const [isReconnecting, setReconnecting] = useState(false);
   const now = useSelectedTime(isReconnecting ? RECONNECTING_POLL_MS : undefined);
   const { at, namespace } = useUiLocation();
   const { connection } = useLiveStatus();
   const { masters, error: mastersError } = useMasters();
-  const { data, error } = useView<ProblemsView>("problems", { now: String(now) });
+  const { data, error } = useView("problems", { now: String(now) });
   useEffect(() => {
     if (data !== null) setReconnecting((data.reconnecting ?? []).length > 0);
   }, [data]);

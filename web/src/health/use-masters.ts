@@ -4,7 +4,7 @@ import { useView } from "../api/history.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
 import { useUiLocation } from "../navigation.ts";
 import { useMasterStatuses } from "./master-status.ts";
-import { liveMasters, type MastersView, recordedMasters } from "./masters.ts";
+import { liveMasters, recordedMasters } from "./masters.ts";
 
 const MINUTE_MS = 60_000;
 const POLL_MS = 2_000;
@@ -28,7 +28,7 @@ export function useMasters() {
   const isLive = useUiLocation().at === "";
   const now = useSelectedTime();
   const { connection } = useLiveStatus();
-  const { data, error } = useView<MastersView>("masters", { namespace: "", now: String(now) });
+  const { data, error } = useView("masters", { namespace: "", now: String(now) });
   const statuses = useMasterStatuses(isLive ? POLL_MS : MINUTE_MS, connection === "open");
   if (data === null || statuses === undefined) return { masters: null, error } as const;
   const masters = isLive ? liveMasters(data, statuses) : recordedMasters(data, statuses.own);

@@ -8,8 +8,6 @@ import { currentRecording } from "../recording.ts";
 import { useTimeZone } from "../time-zone.ts";
 import { wallTimeOf } from "../wall-time.ts";
 
-type Span = Readonly<Record<"first" | "last", { readonly index: number; readonly time: number }>>;
-
 export function HistoryBanner() {
   const recording = currentRecording();
   const outside = useOutsideMessage(recording);
@@ -41,7 +39,7 @@ function useOutsideMessage(recording: Recording | null): string | null {
   // The pages get a time that is clamped to the recording.
   const at = new URLSearchParams(useSearch()).get("at") ?? "";
   const { time } = useLiveStatus();
-  const { data: span } = useHistoryQuery<Span>("span", {}, false);
+  const { data: span } = useHistoryQuery("span", {}, false);
   if (span === null) return null;
   const ms = wallTimeOf(at) ?? Number.NaN;
   const index = /^\d{1,12}$/.test(at) ? Number(at) : Number.NaN;

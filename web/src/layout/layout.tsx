@@ -108,7 +108,7 @@ function SectionTabs() {
 }
 
 function PendingBadge() {
-  const { data } = useView<{ total: number }>("queue", { limit: "0" });
+  const { data } = useView("queue", { limit: "0" });
   if (data === null || data.total === 0) return null;
   return (
     <span className="badge">

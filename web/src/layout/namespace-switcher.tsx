@@ -4,7 +4,7 @@ import { navigateTo, useUiLocation } from "../navigation.ts";
 
 export function NamespaceSwitcher() {
   const { page, at, namespace, query } = useUiLocation();
-  const { names = [] } = useView<{ names: readonly string[] }>("namespaces", { namespace: "" }).data ?? {};
+  const { names = [] } = useView("namespaces", { namespace: "" }).data ?? {};
   // The selected namespace may not exist at this point in time.
   const options = namespace === "" || names.includes(namespace) ? names : [...names, namespace];
   if (options.length === 0) return null;

@@ -1,10 +1,11 @@
 // The search dialog for pages and cluster objects, and the global keyboard shortcuts.
 import { useEffect, useEffectEvent, useRef, useState } from "react";
 import { useHistoryQuery } from "../api/history.ts";
+import type { View } from "../api/views.ts";
 import { Icon, type IconName } from "../components/icons.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { locationOf, OBJECT_KINDS, type ObjectRef } from "../pool/object-kinds.ts";
+import { locationOf, OBJECT_KINDS } from "../pool/object-kinds.ts";
 import { MODIFIER_KEY, NAV_GROUPS } from "./nav-items.ts";
 
 interface SearchResult {
@@ -28,9 +29,7 @@ const PAGE_RESULTS: readonly SearchResult[] = NAV_GROUPS.flatMap(([, items]) => 
   })),
 );
 
-interface SearchHit extends ObjectRef {
-  readonly state: string | null;
-}
+type SearchHit = View<"find">["found"][number];
 
 function toResult(hit: SearchHit): SearchResult {
   const { kind, id, name, state, frameworkId = "" } = hit;
@@ -120,11 +119,7 @@ function SearchForm({ onDone }: { readonly onDone: () => void }) {
   const [text, setText] = useState("");
   const [selectedIndex, setSelectedIndex] = useState(0);
   const [isSubmitted, setSubmitted] = useState(false);
-  const { data, isLoading = false } = useHistoryQuery<{ found: SearchHit[] }>(
-    "find",
-    { search: text, at },
-    false,
-  );
+  const { data, isLoading = false } = useHistoryQuery("find", { search: text, at }, false);
   const term = text.trim().toLowerCase();
   const pages = PAGE_RESULTS.filter(({ title }) => title.toLowerCase().includes(term));
   const matches = term === "" ? [] : (data?.found.map(toResult) ?? []);

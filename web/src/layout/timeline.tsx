@@ -2,19 +2,10 @@
 import { type MouseEvent, useState } from "react";
 import { useHistoryQuery } from "../api/history.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
+import type { View } from "../api/views.ts";
 import { formatDateTime, formatTime } from "../format.ts";
 
-interface LogSpan {
-  readonly first: { readonly time: number };
-  readonly last: { readonly time: number };
-}
-
-interface Mark {
-  readonly index: number;
-  readonly wall: number;
-  readonly severity: string;
-  readonly text: string;
-}
+type Mark = View<"marks">["marks"][number];
 
 /** Times are in milliseconds since the epoch. */
 export interface TimeRange {
@@ -32,16 +23,12 @@ const MINUTE_MS = 60_000;
 /** Returns the most recent part of the log. @param rangeMs 0 for the whole log */
 export function useTimeRange(rangeMs: number): TimeRange {
   const { time } = useLiveStatus();
-  const { data: span } = useHistoryQuery<LogSpan>("span", {}, false);
+  const { data: span } = useHistoryQuery("span", {}, false);
   const to = Math.max(time, span?.last.time ?? 0);
   const first = span?.first.time ?? to;
   const from = Math.min(rangeMs === 0 ? first : Math.max(first, to - rangeMs), to - 1);
   const marksFrom = rangeMs === 0 ? "" : String(Math.floor(from / MINUTE_MS) * MINUTE_MS);
-  const { data } = useHistoryQuery<{ marks: Mark[]; isSample?: boolean }>(
-    "marks",
-    { limit: "200", from: marksFrom },
-    true,
-  );
+  const { data } = useHistoryQuery("marks", { limit: "200", from: marksFrom }, true);
   // One log entry can hold the same mark several times.
   const distinct = new Map(data?.marks.map((mark) => [`${mark.index}-${mark.text}`, mark]));
   const marks = [...distinct.values()].filter(({ wall }) => wall >= from && wall <= to);

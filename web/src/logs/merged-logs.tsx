@@ -7,7 +7,6 @@ import { Link } from "../components/link.tsx";
 import { Loading } from "../components/status.tsx";
 import { formatCount, formatDateTime, formatNumber, formatState, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
-import type { Canaries } from "../services/types.ts";
 import { LineText } from "../task/file-view.tsx";
 import { toSearchText } from "../task/line-search.ts";
 import { shortTaskId } from "../task/task-state.tsx";
@@ -36,8 +35,7 @@ export function MergedLogs({ id }: { readonly id: string }) {
   const { query } = useUiLocation();
   const selection = Object.fromEntries(Object.entries(query).filter(([name]) => SELECTORS.includes(name)));
   const { data, error, until } = useWorkloadTasks(id, selection);
-  const diagnoses = useView<{ diagnoses: readonly { canaries?: Canaries }[] }>("diagnoses", { search: id })
-    .data?.diagnoses;
+  const diagnoses = useView("diagnoses", { search: id }).data?.diagnoses;
   const [stream, setStream] = useState(STREAMS.find((name) => name === query.stream) ?? null);
   const [search, setSearch] = useState("");
   const [isFollowing, setIsFollowing] = useState(true);

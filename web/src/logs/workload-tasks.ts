@@ -1,5 +1,3 @@
-// The current and previous tasks of a service or job at the selected point in time.
-import type { WorkloadTasks } from "../../../src/history/views/workload-tasks.ts";
 import { useView } from "../api/history.ts";
 import { useUiLocation } from "../navigation.ts";
 
@@ -8,10 +6,7 @@ export type { WorkloadTask } from "../../../src/history/views/workload-tasks.ts"
 /** @param id a job ID, or a service ID, which starts with a slash */
 export function useWorkloadTasks(id: string, selection: Readonly<Record<string, string>> = {}) {
   const { at } = useUiLocation();
-  const { data, error } = useView<WorkloadTasks & { readonly time: number }>(
-    `workload-tasks/${encodeURIComponent(id)}`,
-    selection,
-  );
+  const { data, error } = useView(`workload-tasks/${encodeURIComponent(id)}`, selection);
   return { data, error, until: at === "" || data === null ? null : Math.floor(timeOf(at) ?? data.time) };
 }
 

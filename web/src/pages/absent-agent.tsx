@@ -28,7 +28,7 @@ export function AbsentAgent({ agent, since }: { readonly agent: AgentDetail; rea
 /** The state of an unreachable agent no longer has the time of its disconnection, but the state before it does. */
 function LastContact({ id, unreachableSince }: { readonly id: string; readonly unreachableSince: number }) {
   const at = new Date(unreachableSince - 1).toISOString();
-  const before = useHistoryQuery<AgentDetail>(`agents/${encodeURIComponent(id)}`, { at }, false).data;
+  const before = useHistoryQuery(`agents/${encodeURIComponent(id)}`, { at }, false).data;
   if (before?.absentSince === undefined) return "The masters have lost contact with this agent.";
   return <ContactLost at={before.absentSince} />;
 }

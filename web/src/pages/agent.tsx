@@ -1,6 +1,5 @@
 // The agent details page: resources, attributes, frameworks and tasks.
 
-import type { AgentDetail } from "../../../src/history/views/agents.ts";
 import { GATE_TEXTS } from "../../../src/kernel/agents/oversubscription.ts";
 import { AgentActions } from "../actions/cluster-actions.tsx";
 import { DrainProgress } from "../actions/drain-progress.tsx";
@@ -18,7 +17,7 @@ import { TaskList } from "./lists.tsx";
 
 export function AgentPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error } = useView<AgentDetail>(`agents/${encodeURIComponent(id)}`);
+  const { data, error } = useView(`agents/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
   const { host, port, name, state, keptOut, attributes, frameworks } = data;
   return (

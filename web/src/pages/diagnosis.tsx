@@ -2,6 +2,7 @@
 
 import { displayLabel } from "../../../src/explain/causes/label.ts";
 import { useView } from "../api/history.ts";
+import type { View } from "../api/views.ts";
 import { formatCause } from "../format.ts";
 import { CheckOutput } from "../logs/check-output.tsx";
 import { LastFailure } from "../logs/last-failure.tsx";
@@ -10,35 +11,26 @@ import { useUiLocation } from "../navigation.ts";
 import { isRecording } from "../recording.ts";
 import { RegressionCard } from "./regression.tsx";
 
-interface Cause {
-  readonly kind: string;
-  readonly label: string;
-  readonly text: string;
-  readonly details?: readonly string[];
-  readonly isSecondary?: true;
-  readonly task?: { readonly id: string };
-  readonly taskId?: string;
-  readonly message?: string | null;
-  readonly runId?: string;
-  readonly restarts?: number;
-  readonly nextAttemptAt?: number | null;
-}
+type Described = Diagnosis["causes"][number];
+/** The type of a field in the kinds of causes that have it. */
+type Field<Name extends string, Each = Described> = Each extends unknown ? Each[Name & keyof Each] : never;
+/** The page adds kinds of its own, and reads these fields whatever the kind. */
+type Cause = Record<"kind" | "label" | "text", string> & {
+  readonly [Name in
+    | "details"
+    | "isSecondary"
+    | "task"
+    | "taskId"
+    | "message"
+    | "runId"
+    | "restarts"]?: Field<Name>;
+};
 
-export interface Diagnosis {
-  readonly kind: "service" | "job" | "container" | "kubernetes";
-  readonly name: string;
-  readonly summary: string;
-  readonly causes: readonly Cause[];
-  readonly autoscaling?: readonly string[];
-  readonly notSpread?: string;
-  readonly idleGpus?: string;
-  readonly olderSecrets?: readonly string[];
-  readonly skips?: readonly { readonly text: string }[];
-}
+export type Diagnosis = View<"diagnoses">["diagnoses"][number];
 
 /** @param name a job ID, or a service ID, which starts with a slash */
 export function DiagnosisNotices({ name }: { readonly name: string }) {
-  const { data } = useView<{ diagnoses: readonly Diagnosis[] }>("diagnoses", { search: name });
+  const { data } = useView("diagnoses", { search: name });
   const workload = useWorkloadTasks(name).data;
   const kind = name.startsWith("/") ? "service" : "job";
   const {
@@ -49,7 +41,8 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
     olderSecrets = [],
   } = data?.diagnoses.find((diagnosis) => diagnosis.kind === kind) ?? {};
   const failed = workload?.lastFailure ?? null;
-  const explained = failed === null ? undefined : causes.find((cause) => isExplainedBy(cause, failed));
+  const explained: Cause | undefined =
+    failed === null ? undefined : causes.find((cause) => isExplainedBy(cause, failed));
   const { at } = useUiLocation();
   const checkedId = causes.find((cause) => cause.kind === "health-check")?.taskId;
   const checked = workload?.tasks.find(({ id }) => id === checkedId);
@@ -80,7 +73,7 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
   );
 }
 
-export function WhatChanged({ name, causes }: Pick<Diagnosis, "name" | "causes">) {
+export function WhatChanged({ name, causes }: { readonly name: string; readonly causes: readonly Cause[] }) {
   // Every cause that is a failure has a message. The master decides which of them it can compare.
   const kinds = causes.flatMap(({ kind, message }) => (typeof message === "string" ? kind : []));
   return kinds.length > 0 && <RegressionCard key={`${name} ${kinds}`} subject={name} />;

@@ -2,6 +2,7 @@
 
 import { type FormEvent, useState } from "react";
 import { useView } from "../api/history.ts";
+import type { View } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { Meter } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
@@ -15,57 +16,18 @@ import {
   formatState,
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { CauseNotices, Details, type Diagnosis, SkipNotices, WhatChanged } from "./diagnosis.tsx";
+import { CauseNotices, Details, SkipNotices, WhatChanged } from "./diagnosis.tsx";
 import { QueueTable } from "./queue.tsx";
 import { WhatIf } from "./what-if.tsx";
 
 type Resources = Readonly<Record<string, number>>;
 
-interface ShareEntry {
-  readonly name: string;
-  readonly weightedShare: number;
-}
+type Role = NonNullable<Report["roles"]>[number];
 
-interface Role {
-  readonly role: string;
-  readonly status: "competes" | "suppressed" | "left" | "inactive";
-  readonly levels: readonly {
-    readonly name: string;
-    readonly position: number | null;
-    readonly of: number;
-    readonly ahead: readonly ShareEntry[];
-    readonly own: ShareEntry;
-  }[];
-}
+type Verdict = keyof Report["counts"];
 
-type Verdict = "offered" | "outranked" | "refused" | "closed" | "not-competing";
-
-interface Report {
-  /** The service or job that the report is about. */
-  readonly of?: string;
-  readonly framework: { readonly id: string; readonly name: string; readonly state: string };
-  readonly task: {
-    readonly id: string;
-    readonly state: string;
-    readonly hostname: string | null;
-    readonly agentName?: string;
-    readonly kill?: { readonly text: string };
-  } | null;
-  readonly needs: Resources;
-  /** Sentences on waiting and preempted tasks. */
-  readonly preemption?: readonly string[];
-  readonly reason: { readonly kind: string; readonly text: string; readonly resource?: string } | null;
-  readonly roles: readonly Role[] | null;
-  readonly counts: Readonly<Partial<Record<Verdict, number>>>;
-  readonly agents: readonly {
-    readonly id: string;
-    readonly host: string;
-    readonly verdict: Verdict;
-    readonly text: string;
-    readonly free: Resources;
-    readonly total: Resources;
-  }[];
-}
+/** With `brief=true`. `of` is the service or job that the report is about. */
+type Report = Extract<View<"why">[number], { counts: object }> & { readonly of?: string };
 
 export function ExplainPage({ subject }: { readonly subject: string }) {
   const { query } = useUiLocation();
@@ -118,8 +80,8 @@ interface ReportsProps {
 }
 
 function Reports({ subject, needs, of }: ReportsProps) {
-  const { data, error } = useView<Report[]>("why", { subject, needs, brief: "true" });
-  const diagnosesView = useView<{ diagnoses: readonly Diagnosis[] }>("diagnoses", { search: subject });
+  const { data, error } = useView("why", { subject, needs, brief: "true" });
+  const diagnosesView = useView("diagnoses", { search: subject });
   const diagnoses = diagnosesView.data?.diagnoses ?? [];
   if (diagnoses.length > 0)
     return diagnoses.map(({ name, summary, causes, skips }) => (
@@ -136,7 +98,7 @@ function Reports({ subject, needs, of }: ReportsProps) {
   return (
     <>
       <ErrorMessage error={error} />
-      {data.map((report) => (
+      {(data as readonly Report[]).map((report) => (
         <ReportSection
           key={`${report.framework.id} ${report.task?.id ?? ""}`}
           report={report}
@@ -174,7 +136,11 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
         {Object.keys(needs).length > 0 && (
           <article className="wide">
             <h2>Requested and available resources</h2>
-            <Comparison needs={needs} agents={agents} bottleneck={reason?.resource} />
+            <Comparison
+              needs={needs}
+              agents={agents}
+              bottleneck={reason !== null && "resource" in reason ? reason.resource : undefined}
+            />
           </article>
         )}
         {roles?.some(({ levels }) => levels.length > 0) === true && (

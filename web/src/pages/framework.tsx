@@ -15,7 +15,7 @@ type Framework = View<"frameworks/{id}">;
 
 export function FrameworkPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error } = useView<Framework>(`frameworks/${encodeURIComponent(id)}`);
+  const { data, error } = useView(`frameworks/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
   return (
     <>

@@ -1,6 +1,6 @@
 // The job list, and the job details page with its runs.
 
-import type { JobDetail, JobRow } from "../../../src/history/views/jobs.ts";
+import type { JobRow } from "../../../src/history/views/jobs.ts";
 import { JobActions } from "../actions/service-actions.tsx";
 import { useView } from "../api/history.ts";
 import { PartOf } from "../applications/links.tsx";
@@ -88,7 +88,7 @@ export function JobsPage() {
 
 export function JobPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error, isMissing } = useView<JobDetail>(`jobs/${encodeURIComponent(id)}`, {
+  const { data, error, isMissing } = useView(`jobs/${encodeURIComponent(id)}`, {
     embed: "taskCounts",
   });
   const details = useDefinition(id).data;

@@ -6,8 +6,8 @@ import { Link } from "../components/link.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
-import { NAMESPACE_COLUMN, type TaskWorkload, WorkloadLink } from "../pool/links.tsx";
-import { type TaskOutcome, TaskState, taskName } from "../task/task-state.tsx";
+import { NAMESPACE_COLUMN, WorkloadLink } from "../pool/links.tsx";
+import { TaskState, taskName } from "../task/task-state.tsx";
 
 export const CPU_COLUMN: Column<{ readonly cpus: number }> = {
   field: "cpus",
@@ -26,20 +26,7 @@ export const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
   render: ({ mem }) => formatMemory(mem),
 };
 
-interface TaskRow extends TaskOutcome, TaskWorkload {
-  readonly id: string;
-  /** The id, or a pod's name. */
-  readonly title?: string;
-  readonly frameworkId: string;
-  readonly framework: string;
-  readonly agentId: string;
-  readonly agent: string | null;
-  readonly role: string;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly gpus?: number;
-  readonly launchedAt: number;
-}
+type TaskRow = RowOf<"tasks">;
 
 const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   {
@@ -121,7 +108,7 @@ export function TaskList({
 }
 
 export function TasksPage() {
-  const { data } = useView<{ total: number }>("queue", { limit: "0" });
+  const { data } = useView("queue", { limit: "0" });
   const total = data?.total ?? 0;
   return (
     <>

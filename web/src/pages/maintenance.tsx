@@ -9,7 +9,7 @@ import { formatDateTime, formatNumber } from "../format.ts";
 type Maintenance = View<"maintenance">;
 
 export function MaintenancePage() {
-  const { data, error } = useView<Maintenance>("maintenance");
+  const { data, error } = useView("maintenance");
   if (data === null) return <Loading error={error} />;
   const { machines, agents } = data;
   return (

@@ -1,6 +1,5 @@
 // Stands in for the page of a service or job that does not exist at the selected time. Usage and other pages still link to it.
 import { Link as RouterLink } from "wouter";
-import type { Timeline } from "../../../src/history/timeline/view.ts";
 import { pathOfJob } from "../../../src/kernel/built-in/task-ids.ts";
 import { useView } from "../api/history.ts";
 import { Loading } from "../components/status.tsx";
@@ -13,7 +12,7 @@ export function MissingWorkload({ id, error }: { readonly id: string; readonly e
   const { page } = useUiLocation();
   const isService = id.startsWith("/");
   const name = (isService ? id : pathOfJob(id)).slice(1);
-  const timeline = useView<Timeline>("timeline", { search: name, words: "true", changes: "true" });
+  const timeline = useView("timeline", { search: name, words: "true", changes: "true" });
   const last = timeline.data?.lines.find(
     ({ subject }) => subject.id === id && subject.type === (isService ? "service" : "job"),
   );

@@ -5,10 +5,10 @@ import type { NamespaceInfo } from "../../../src/contract/namespace-listing.ts";
 import { useView } from "../api/history.ts";
 import { Meter } from "../components/meter.tsx";
 import { formatMemory, formatNumber, formatResource, formatResourceName } from "../format.ts";
-import { QuotaBar, type Role } from "./roles.tsx";
+import { QuotaBar } from "./roles.tsx";
 
 export function NamespaceQuota({ name }: { readonly name: string }) {
-  const { data } = useView<{ rows: readonly Role[] }>("roles", { name, namespace: "" });
+  const { data } = useView("roles", { name, namespace: "" });
   if (data === null) return null;
   const { quota = [], cpus = 0, mem = 0 } = data.rows[0] ?? {};
   const unlimited = Object.entries({ cpus, mem })

@@ -13,14 +13,14 @@ import { useUiLocation } from "../navigation.ts";
 import { RecentEvents } from "../timeline/recent-events.tsx";
 import { UsageChart } from "../usage/chart.tsx";
 import { NamespaceQuota } from "./namespace-limits.tsx";
-import { PendingList, type PendingView } from "./pending.tsx";
+import { PendingList } from "./pending.tsx";
 
 type Overview = View<"overview">;
 
 const PENDING_ROWS_MAX = 5;
 
 export function OverviewPage() {
-  const { data, error } = useView<Overview>("overview");
+  const { data, error } = useView("overview");
   const [{ at }, live] = [useUiLocation(), useLiveStatus()];
   if (data === null) return <Loading error={error} />;
   const { leader } = data;
@@ -91,7 +91,7 @@ function Allocation({ overview: { total, used, offered, held } }: { readonly ove
 }
 
 function PendingWorkloads() {
-  const { data } = useView<PendingView>("waiting", { limit: String(PENDING_ROWS_MAX) });
+  const { data } = useView("waiting", { limit: String(PENDING_ROWS_MAX) });
   if (data === null || data.total === 0) return null;
   return (
     <article className="wide alert">

@@ -1,10 +1,8 @@
 // The list of workloads that are waiting for resources, each with its request and the reason.
 
-import type { RowOf, View } from "../api/views.ts";
+import type { RowOf } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { formatCause, formatResources } from "../format.ts";
-
-export type PendingView = View<"waiting">;
 
 type PendingRow = RowOf<"waiting">;
 

@@ -1,10 +1,5 @@
 // The pools with their machines, above the list of agents.
-import {
-  type PoolInfo,
-  type PoolListing,
-  type PoolMachineInfo,
-  runnerText,
-} from "../../../src/kernel/agents/pools.ts";
+import { type PoolInfo, type PoolMachineInfo, runnerText } from "../../../src/kernel/agents/pools.ts";
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { ErrorMessage, StateLabel } from "../components/status.tsx";
@@ -16,7 +11,7 @@ const MACHINES_SHOWN_MAX = 30;
 
 /** Shows nothing in a cluster without pools. */
 export function Pools() {
-  const { data, error } = useView<PoolListing>("pools", { now: String(useSelectedTime()) });
+  const { data, error } = useView("pools", { now: String(useSelectedTime()) });
   if (data === null || data.pools.length === 0) return null;
   return (
     <section className="cards" aria-label="Pools">

@@ -1,35 +1,17 @@
 // What differs between the last instance of a failing workload that worked and the first that failed.
 import { useState } from "react";
-import {
-  type FieldChange,
-  formatFieldChange,
-} from "../../../src/frameworks/shared/definitions/diff-fields.ts";
+import { formatFieldChange } from "../../../src/frameworks/shared/definitions/diff-fields.ts";
 import { useHistoryQuery } from "../api/history.ts";
 import { formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { LineText, SeekButton } from "../timeline/line.tsx";
 import { type Line, lineKey } from "../timeline/types.ts";
 
-interface Regression {
-  readonly firstFailure: Line;
-  readonly launchedAt: number;
-  readonly isSameInstance: boolean;
-  readonly differences: readonly (FieldChange & { readonly change: Line | null })[];
-  readonly candidates: readonly (Line & {
-    readonly change: { readonly fields?: readonly FieldChange[] } | null;
-  })[];
-  readonly notes: readonly string[];
-}
-
 /** The comparison reads past states and rarely changes, so it is fetched when the card appears and not at each crash. */
 export function RegressionCard({ subject }: { readonly subject: string }) {
   const [now] = useState(() => String(Date.now()));
   const { at } = useUiLocation();
-  const { data } = useHistoryQuery<{ regression: Regression | null }>(
-    "regression",
-    { subject, at, now },
-    false,
-  );
+  const { data } = useHistoryQuery("regression", { subject, at, now }, false);
   if (!data?.regression) return null;
   const { firstFailure, launchedAt, isSameInstance, differences, candidates, notes } = data.regression;
   return (

@@ -27,7 +27,7 @@ const BUILT_IN_ROLES = new Map([
 export function RolesPage() {
   const uiLocation = useUiLocation();
   const { search = "" } = uiLocation.query;
-  const { data, error } = useView<{ total: number; rows: Role[] }>("roles", {
+  const { data, error } = useView("roles", {
     search,
     sort: "share",
     desc: "true",

@@ -3,24 +3,11 @@ import { useMutation } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { fetchView } from "../api/history.ts";
 import { useIsMember } from "../api/identity.ts";
+import type { View } from "../api/views.ts";
 import { formatDuration, formatNumber, formatPercent } from "../format.ts";
 
-interface RoleStats {
-  readonly started: number;
-  readonly waiting: number;
-  readonly preempted: number;
-  readonly meanWaitMs: number | null;
-  readonly meanShare: number;
-  readonly shares: readonly number[];
-  readonly waitingTasks: readonly number[];
-}
-
-interface Report {
-  readonly from: number;
-  readonly until: number;
-  readonly assumptions: readonly string[];
-  readonly roles: readonly { readonly role: string; readonly before: RoleStats; readonly after: RoleStats }[];
-}
+type Report = View<"whatif">;
+type RoleStats = Report["roles"][number]["before"];
 
 interface RolePolicy {
   readonly weight: string;
@@ -45,7 +32,7 @@ export function WhatIf({ roles }: { readonly roles: readonly string[] }) {
   );
   const [preemption, setPreemption] = useState("");
   const simulation = useMutation({
-    mutationFn: () => fetchView<Report>("whatif", { ...toParams(policies), preemption }),
+    mutationFn: () => fetchView("whatif", { ...toParams(policies), preemption }),
   });
   const change = (role: string, update: Partial<RolePolicy>): void =>
     setPolicies({ ...policies, [role]: { ...(policies[role] ?? UNCHANGED), ...update } });

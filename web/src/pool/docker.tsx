@@ -77,7 +77,7 @@ const CONTAINER_COLUMNS: readonly Column<Container>[] = [
 ];
 
 const CONTAINER_TABLE = {
-  path: "docker-containers",
+  path: "docker-containers" as const,
   title: "Containers",
   rowKey: ({ id }: Container) => id,
   sort: "name",
@@ -138,7 +138,7 @@ export function ContainersPage() {
 }
 
 export function ProjectPage({ id }: { readonly id: string }) {
-  const { row: project, error } = useRow<Project>("docker-projects", { id });
+  const { row: project, error } = useRow("docker-projects", { id });
   if (project === null) return <Loading error={error} />;
   const { name, namespace, state, cpus, mem } = project;
   const links = (kind: "volume" | "network", names: readonly string[]) =>

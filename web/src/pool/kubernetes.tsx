@@ -59,7 +59,7 @@ const POD_COLUMNS: readonly Column<Pod>[] = [
 ];
 
 const POD_TABLE = {
-  path: "kubernetes-pods",
+  path: "kubernetes-pods" as const,
   title: "Pods",
   rowKey: ({ frameworkId, name }: Pod) => `${frameworkId} ${name}`,
   sort: "name",
@@ -97,7 +97,7 @@ function summaryItems({ minNodes, addOns, store }: KubernetesSummary): readonly 
 }
 
 export function ClusterPage({ name }: { readonly name: string }) {
-  const { row: cluster, error } = useRow<Cluster>("kubernetes-clusters", { name });
+  const { row: cluster, error } = useRow("kubernetes-clusters", { name });
   if (cluster === null) return <Loading error={error} />;
   const { frameworkId, namespace, state, controlPlane, nodes, pods, pending, cpus, mem, summary } = cluster;
   const tasks = (search: string, text: string) => (

@@ -13,13 +13,6 @@ interface TaskRef {
   readonly title: string;
 }
 
-export interface TaskWorkload {
-  readonly workload: string;
-  readonly workloadKind: ObjectRef["kind"];
-  readonly workloadId: string;
-  readonly namespace: string | null;
-}
-
 /** The value of a cell that does not apply. */
 export const NONE = <span className="muted">–</span>;
 

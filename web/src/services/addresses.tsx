@@ -12,7 +12,7 @@ const LABEL_CHARACTERS_MAX = 63;
 
 export function ServiceAddresses({ service }: { readonly service: Service }) {
   const { dnsDomain } = useIdentity() ?? {};
-  const namespaces = useView<{ names: readonly string[] }>("namespaces", { namespace: "" }).data?.names;
+  const namespaces = useView("namespaces", { namespace: "" }).data?.names;
   if (dnsDomain === undefined || namespaces === undefined) return null;
   const { virtualAddresses, instances, role } = service;
   const running = instances.filter(({ state }) => state === "running");

@@ -1,10 +1,9 @@
 // The policy of an autoscaled service, why it holds the count, and its latest decisions.
 import { useView } from "../api/history.ts";
 import { formatCause } from "../format.ts";
-import type { Diagnosis } from "../pages/diagnosis.tsx";
 
 export function Autoscaling({ id }: { readonly id: string }) {
-  const { data } = useView<{ diagnoses: readonly Diagnosis[] }>("diagnoses", { search: id });
+  const { data } = useView("diagnoses", { search: id });
   const [policy, ...lines] = data?.diagnoses.find(({ kind }) => kind === "service")?.autoscaling ?? [];
   if (policy === undefined) return null;
   return (

@@ -67,11 +67,9 @@ export type Row = readonly [name: string, value: string];
 
 /** @param version empty for the current one */
 export function useDefinition(id: string, version = "") {
-  return useView<{
-    readonly definition: Fields;
-    readonly nextRunAt?: number | null;
-    readonly application?: string;
-  }>(`definitions/${encodeURIComponent(id)}`, { version });
+  const result = useView(`definitions/${encodeURIComponent(id)}`, { version });
+  // The history passes a definition on without knowing its fields.
+  return result as typeof result & { readonly data: { readonly definition: Fields } | null };
 }
 
 function partsOf(definition: Fields): readonly Fields[] {

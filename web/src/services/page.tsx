@@ -16,12 +16,11 @@ import { Definition } from "./definition.tsx";
 import { DefinitionDetails } from "./definition-details.tsx";
 import { DeploymentFailure, DeploymentProgress } from "./deployment.tsx";
 import { InstanceTable } from "./instances.tsx";
-import type { Service } from "./types.ts";
 import { VersionTable } from "./versions.tsx";
 
 export function ServicePage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error, isMissing } = useView<Service>(`services/${encodeURIComponent(id)}`);
+  const { data, error, isMissing } = useView(`services/${encodeURIComponent(id)}`);
   if (isMissing) return <MissingWorkload id={id} error={error} />;
   if (data === null) return <Loading error={error} />;
   const { deployments } = data;

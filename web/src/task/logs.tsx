@@ -23,7 +23,7 @@ interface LogsProps {
 export function PastLogs({ at, ...props }: LogsProps & { readonly at: string }) {
   const { agentId, sandbox } = props.taskLocation;
   // `at` may be a log index.
-  const { data: overview } = useView<{ readonly time: number }>("overview");
+  const { data: overview } = useView("overview");
   const until = Math.floor(timeOf(at) ?? overview?.time ?? 0);
   const { data: sizes, isPending } = useQuery({
     queryKey: ["output-sizes", agentId, sandbox, until],

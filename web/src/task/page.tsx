@@ -4,35 +4,24 @@ import { useState } from "react";
 import { StopTask } from "../actions/task-actions.tsx";
 import { useHistoryQuery, useView } from "../api/history.ts";
 import { useIsOffered } from "../api/identity.ts";
+import type { View } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { Loading, StateLabel } from "../components/status.tsx";
 import { formatDateTime, formatMemory, formatPeakMemory, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
-import { ObjectLink, type TaskWorkload } from "../pool/links.tsx";
+import { ObjectLink } from "../pool/links.tsx";
 import { OBJECT_KINDS } from "../pool/object-kinds.ts";
-import { type EventsView, RawEvents } from "../timeline/raw-events.tsx";
+import { RawEvents } from "../timeline/raw-events.tsx";
 import { UsageChart } from "../usage/chart.tsx";
 import { Files } from "./files.tsx";
 import { Logs, PastLogs } from "./logs.tsx";
 import { Shell } from "./shell.tsx";
 import { type TaskLocation, useTaskLocation } from "./task-location.ts";
-import { extraMessage, type TaskOutcome, taskName } from "./task-state.tsx";
+import { extraMessage, taskName } from "./task-state.tsx";
 import "./task.css";
 
-interface Task extends TaskOutcome, TaskWorkload {
-  readonly id: string;
-  readonly title?: string;
-  readonly framework: string;
-  readonly frameworkId: string;
-  readonly agent: string | null;
-  readonly agentId: string;
-  readonly role: string;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly launchedAt: number;
-  readonly history: readonly { readonly state: string; readonly at: number }[];
-}
+type Task = View<"tasks/{framework}/{task}">;
 
 const TABS = [
   ["overview", "Overview"],
@@ -47,8 +36,8 @@ const POD_TASK_ID = /^pod\.[0-9a-f-]{36}\.[0-9a-f]{8}$/;
 
 export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; readonly id: string }) {
   const { at } = useUiLocation();
-  const path = `tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`;
-  const { data, error } = useView<Task>(path);
+  const path = `tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}` as const;
+  const { data, error } = useView(path);
   if (data === null) return <Loading error={error} />;
   return <TaskDetails key={data.id} task={data} at={at} />;
 }
@@ -223,7 +212,7 @@ function exitProperties({ termination }: Task): readonly (readonly [string, stri
 
 function TaskEvents({ id, since, at }: { readonly id: string; readonly since: number; readonly at: string }) {
   const query = { about: id, from: String(since), to: at, limit: "50" };
-  const { data } = useHistoryQuery<EventsView>("events", query, at === "");
+  const { data } = useHistoryQuery("events", query, at === "");
   return (
     <article className="wide">
       <h2>Events</h2>

@@ -1,24 +1,12 @@
 // A task's name, and its state with its health or the reason for its termination.
 
 import { jobName } from "../../../src/kernel/built-in/task-ids.ts";
+import type { RowOf } from "../api/views.ts";
 import { StateLabel } from "../components/status.tsx";
 
-interface Termination {
-  readonly isFailure: boolean;
-  readonly exitCode: number | null;
-  readonly peakMemoryBytes?: number;
-  readonly cause?: string;
-  readonly reason: string | null;
-  readonly message: string;
-}
+type Termination = NonNullable<TaskOutcome["termination"]>;
 
-export interface TaskOutcome {
-  readonly state: string;
-  readonly isUnhealthy: boolean;
-  readonly termination: Termination | null;
-  /** A job ID, or a service ID, which starts with a slash. */
-  readonly owner: string | null;
-}
+type TaskOutcome = Pick<RowOf<"tasks">, "state" | "isUnhealthy" | "termination" | "owner">;
 
 export function TaskState({ task: { state, isUnhealthy, termination } }: { readonly task: TaskOutcome }) {
   return (

@@ -26,11 +26,7 @@ const PRESETS = [
 export function ComparePage() {
   const uiLocation = useUiLocation();
   const { at, query } = uiLocation;
-  const { data: span, error } = useHistoryQuery<Record<"first" | "last", { time: number }>>(
-    "span",
-    {},
-    false,
-  );
+  const { data: span, error } = useHistoryQuery("span", {}, false);
   if (span === null) return <Loading error={error} />;
   const to = Date.parse(at) || span.last.time;
   const requested = Date.parse(query.from ?? "") || to - HOUR_MS;
@@ -76,7 +72,7 @@ export function ComparePage() {
 }
 
 function Differences({ from }: { readonly from: string }) {
-  const { data, error } = useView<Comparison>("compare", { from });
+  const { data, error } = useView("compare", { from });
   if (data === null) return <Loading error={error} />;
   const { services, jobs, containers, tasks, volumes, secrets, agents, quotas, namespaces, tokens } = data;
   const all = [services, jobs, containers, tasks, volumes, secrets, agents, quotas, namespaces, tokens];

@@ -4,7 +4,7 @@ import { useHistoryQuery } from "../api/history.ts";
 import { Chip, ListHeader } from "../components/list-header.tsx";
 import { ErrorMessage } from "../components/status.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { type EventsView, RawEvents } from "./raw-events.tsx";
+import { RawEvents } from "./raw-events.tsx";
 
 /** Matches the end of an offer ID. A search for an offer includes offer events. */
 const OFFER_ID_SUFFIX = /\bO\d+\s*$/;
@@ -13,7 +13,7 @@ export function EventsPage() {
   const uiLocation = useUiLocation();
   const { about = "", before = "", offers = "" } = uiLocation.query;
   const includesOffers = offers === "all" || OFFER_ID_SUFFIX.test(about);
-  const { data, error } = useHistoryQuery<EventsView>(
+  const { data, error } = useHistoryQuery(
     "events",
     {
       search: about,

@@ -2,12 +2,12 @@
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { LineText, SeekButton } from "./line.tsx";
-import { lineKey, listedTime, type TimelineView } from "./types.ts";
+import { lineKey, listedTime } from "./types.ts";
 
 const LINES_MAX = 8;
 
 export function RecentEvents() {
-  const { data } = useView<TimelineView>("timeline", { limit: String(LINES_MAX) });
+  const { data } = useView("timeline", { limit: String(LINES_MAX) });
   return (
     <article>
       <h2>Recent events</h2>

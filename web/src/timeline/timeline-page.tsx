@@ -1,15 +1,17 @@
 // The Timeline page: what happened, newest first, around the selected point in time.
+
 import { Fragment, useState } from "react";
 import { useHistoryQuery, useView } from "../api/history.ts";
+import type { View } from "../api/views.ts";
 import { Link } from "../components/link.tsx";
 import { Chip, ListHeader } from "../components/list-header.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { formatDateTime, formatDay, formatTime } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import { LineText, SeekButton } from "./line.tsx";
-import { type EventsView, RawEvents } from "./raw-events.tsx";
+import { RawEvents } from "./raw-events.tsx";
 import { TimeField } from "./time-field.tsx";
-import { type Line, lineKey, listedTime, type TimelineView } from "./types.ts";
+import { type Line, lineKey, listedTime } from "./types.ts";
 
 const LINES_PER_PAGE = 50;
 /** What followed the selected time is often the rest of the story. */
@@ -18,7 +20,7 @@ const LATER_LINES = 4;
 export function TimelinePage() {
   const uiLocation = useUiLocation();
   const { search = "", problems = "", before = "" } = uiLocation.query;
-  const { data, error } = useView<TimelineView>("timeline", {
+  const { data, error } = useView("timeline", {
     search,
     problems,
     before,
@@ -80,7 +82,7 @@ function Lines({
   view: { later, lines },
   selected,
 }: {
-  readonly view: TimelineView;
+  readonly view: View<"timeline">;
   readonly selected: number;
 }) {
   const all = [...later, ...lines];
@@ -142,7 +144,7 @@ function LineEvents({ line: { subject, first, wall } }: { readonly line: Line })
     new Date(wall + MARGIN_MS).toISOString(),
   ];
   const params = { search, from, to, offers: "false", limit: String(EVENTS_MAX) };
-  const { data, error } = useHistoryQuery<EventsView>("events", params, false);
+  const { data, error } = useHistoryQuery("events", params, false);
   return (
     <div className="line-events">
       {data === null ? <Loading error={error} /> : <RawEvents events={data.events} />}

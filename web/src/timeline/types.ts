@@ -1,37 +1,11 @@
 // The responses of the history's `timeline` view.
+import type { View } from "../api/views.ts";
 
-export interface Subject {
-  readonly type: string;
-  /** Empty for several agents. */
-  readonly id: string;
-  readonly name: string;
-  readonly frameworkId?: string;
-}
+export type Subject = Line["subject"];
 
-export interface Line {
-  readonly index: number;
-  readonly wall: number;
-  readonly kind: string;
-  readonly text: string;
-  readonly severity: string;
-  readonly subject: Subject;
-  readonly action: string;
-  readonly by: string | null;
-  readonly detail: string | null;
-  /** The number of repeats, of which `first` is the oldest. */
-  readonly count: number;
-  readonly first: { readonly index: number; readonly wall: number };
-  /** The repeats began on an older page. */
-  readonly hasEarlier?: boolean;
-}
-
-export interface TimelineView {
-  readonly lines: readonly Line[];
-  readonly older: number | null;
-  readonly later: readonly Line[];
-  /** The log entries that the master lacks. */
-  readonly missing?: readonly { readonly first: number; readonly last: number }[];
-}
+type Listed = View<"timeline">["lines"][number];
+/** The lines of a regression have neither of the two fields. */
+export type Line = Omit<Listed, "hasEarlier" | "change"> & Partial<Pick<Listed, "hasEarlier">>;
 
 /** Stays the same while a line gains repeats, so that it keeps its focus and stays expanded. */
 export function lineKey({ first, subject, action, by }: Line): string {

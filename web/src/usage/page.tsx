@@ -39,8 +39,8 @@ export function UsagePage() {
 }
 
 function AgentFilter({ id, window }: { readonly id: string; readonly window: string }) {
-  const page = `agents/${encodeURIComponent(id)}`;
-  const { data } = useView<{ readonly host: string; readonly name?: string }>(page);
+  const page = `agents/${encodeURIComponent(id)}` as const;
+  const { data } = useView(page);
   return (
     <>
       <Link page={page}>Agent {data?.name ?? data?.host}</Link>

@@ -52,7 +52,7 @@ export function useUsage(
 export async function resolveTime(at: string, signal: AbortSignal): Promise<string> {
   if (at !== "") await sleep(DEBOUNCE_MS);
   const isIndex = /^\d{1,12}$/.test(at);
-  return isIndex ? String((await fetchView<{ time: number }>("namespaces", { at }, signal)).time) : at;
+  return isIndex ? String((await fetchView("namespaces", { at }, signal)).time) : at;
 }
 
 async function fetchUsage(

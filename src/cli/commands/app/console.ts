@@ -1,7 +1,6 @@
 // `tepui app run`: a one-off task with a service's image, environment, secrets and networks. As with `tepui run`, this
 // command is the task's framework, so the masters kill the task when the command is gone.
 import type { Command } from "commander";
-import type { SecretView } from "../../../contract/calls/secrets.ts";
 import { namedVolumesOf } from "../../../frameworks/services/definitions/mounted-volumes.ts";
 import { storedAppSchema } from "../../../frameworks/services/definitions/schema/app.ts";
 import { parseWithSchema } from "../../../frameworks/services/definitions/schema/parse.ts";
@@ -86,7 +85,7 @@ async function fetchApp(id: string, flags: ServiceFlags): Promise<PinnedApp> {
 }
 
 async function fetchSecretVersions(client: ServicesClient, service: string): Promise<SecretVersions> {
-  const { secrets } = await client.get<{ readonly secrets: readonly SecretView[] }>("/v2/secrets");
+  const { secrets } = await client.get("/v2/secrets");
   const pins = secrets.flatMap(({ name, usedBy = [] }) => {
     const version = usedBy.find(({ kind, id }) => kind === "service" && id === service)?.version;
     return version === undefined ? [] : [[name, version]];

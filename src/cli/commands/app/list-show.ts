@@ -1,5 +1,5 @@
 // `tepui app ls` and `tepui app show`.
-import type { ApplicationView, ReleasedService, ReleaseView } from "../../../contract/calls/releases.ts";
+import type { ReleasedService, ReleaseView } from "../../../contract/calls/releases.ts";
 import { fetchApplication } from "../../../host/definitions/releases.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -10,9 +10,7 @@ import { print, printJson } from "../../output/terminal.ts";
 
 export async function list(flags: ServiceFlags & NamespaceFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const response = await client.get<{ readonly applications: readonly ApplicationView[] }>(
-    "/v2/applications",
-  );
+  const response = await client.get("/v2/applications");
   const applications = response.applications.filter(({ id }) => isInScope(id, flags));
   if (flags.json === true) return printJson(applications);
   if (applications.length === 0)

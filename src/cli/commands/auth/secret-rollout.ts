@@ -13,10 +13,7 @@ import { fetchOutcomes } from "../service/following/outcomes.ts";
 
 export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const rollout = await client.send<SecretRollout>(
-    "POST",
-    `${secretPath("secret-rollouts", name)}?${conflictQuery(flags)}`,
-  );
+  const rollout = await client.send("POST", `${secretPath("secret-rollouts", name)}?${conflictQuery(flags)}`);
   const { deployment, releases, refused } = rollout;
   const errors = refused.map((each) => `${nameOf(each)} keeps its value: ${each.message}`);
   const failed = (error: unknown) => void errors.push(errorMessage(error));
@@ -54,6 +51,9 @@ function resultLines(
 }
 
 /** Encodes the name as one path segment, so that URL parsers do not resolve `..` in it. */
-export function secretPath(route: "secrets" | "secret-versions" | "secret-rollouts", name: string): string {
-  return `/v2/${route}/${encodeURIComponent(`/${name.trim()}`)}`;
+export function secretPath<Route extends "secrets" | "secret-versions" | "secret-rollouts">(
+  route: Route,
+  name: string,
+) {
+  return `/v2/${route}/${encodeURIComponent(`/${name.trim()}`)}` as const;
 }

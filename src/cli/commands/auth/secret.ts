@@ -4,7 +4,7 @@ import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { destroyedText, namesOf, setText, usersText } from "../../../contract/calls/secret-texts.ts";
-import type { DestroyedVersions, SecretView } from "../../../contract/calls/secrets.ts";
+import type { SecretView } from "../../../contract/calls/secrets.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -81,7 +81,7 @@ async function set(name: string, flags: SetFlags, command: Command): Promise<voi
     flags.fromFile === undefined
       ? await readSecret(`Value of ${name}: `)
       : await readTextFile(flags.fromFile);
-  const secret = await client.send<SecretView>("PUT", secretPath("secrets", name), { value });
+  const secret = await client.send("PUT", secretPath("secrets", name), { value });
   if (flags.restart === true) {
     if (flags.json !== true) printNotice(setText({ ...secret, usedBy: [] }));
     await rollOut(name, flags);
@@ -98,13 +98,13 @@ function rolloutHint({ name, usedBy = [] }: SecretView): readonly string[] {
 async function destroy(name: string, version: string | undefined, flags: ServiceFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const query = version === undefined ? "" : `?${new URLSearchParams({ version: version.trim() })}`;
-  const result = await client.send<DestroyedVersions>("DELETE", secretPath("secret-versions", name) + query);
+  const result = await client.send("DELETE", `${secretPath("secret-versions", name)}${query}`);
   printResult(flags, result, [...destroyedText(result), ...rolloutHint(result)]);
 }
 
 async function fetchSecrets(flags: ServiceFlags): Promise<readonly SecretView[]> {
   const client = await createServicesClient(flags);
-  return (await client.get<{ readonly secrets: readonly SecretView[] }>("/v2/secrets")).secrets;
+  return (await client.get("/v2/secrets")).secrets;
 }
 
 async function list(flags: ServiceFlags): Promise<void> {
@@ -126,7 +126,7 @@ async function describeEmptyList(flags: ServiceFlags): Promise<string> {
 
 async function remove(name: string, flags: ServiceFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const secret = await client.send<SecretView>("DELETE", secretPath("secrets", name));
+  const secret = await client.send("DELETE", secretPath("secrets", name));
   const users = secret.usedBy?.length ? `of ${namesOf(secret.usedBy)}` : "that use it";
   printResult(flags, secret, `Secret ${secret.name} is removed. New tasks ${users} will fail.`);
 }

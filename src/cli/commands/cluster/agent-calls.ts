@@ -106,13 +106,10 @@ export async function fetchAgentsState(flags: OperatorFlags): Promise<AgentsStat
 export async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {
   if ((state.unreachable_slaves ?? 0) === 0) return state;
   const path = "/tepui/v1/history/agents?state=unreachable&limit=1000";
-  const response = await queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
+  const { rows } = await queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
     printNotice(`cannot list ${state.unreachable_slaves} unreachable agents: ${error.message}`);
     return { rows: [] };
   });
-  const { rows } = response as {
-    readonly rows: readonly { id: string; host: string; port: number; name?: string }[];
-  };
   const unreachable = rows.map(
     ({ id, host, port, name }): AgentRow => ({
       id,

@@ -15,7 +15,7 @@ export function orphansCommand(): Command {
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const view = (await queryLeader("/tepui/v1/history/orphans", clusterTarget(flags))) as OrphansView;
+  const view = await queryLeader("/tepui/v1/history/orphans", clusterTarget(flags));
   const { pending } = view;
   const orphans = [...view.orphans, ...(await orphanedLayers(view, flags))];
   if (flags.json === true) return printJson({ orphans, pending });

@@ -1,7 +1,9 @@
 // `tepui store`: reads and writes the key-value stores in which frameworks persist their state.
+
 import { text } from "node:stream/consumers";
 import { Command } from "commander";
 import { Store, type StoreChange } from "../../../frameworks/sdk/index.ts";
+import type { StoreEntry } from "../../../frameworks/sdk/store-types.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
 import { type FlagsOf, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -30,13 +32,7 @@ interface PutFlags extends StoreFlags {
   readonly expect?: number;
 }
 
-interface EntryView {
-  readonly key: string;
-  readonly value: string;
-  readonly version: number;
-  readonly secret?: true;
-  readonly hidden?: true;
-}
+type EntryView = StoreEntry & { readonly hidden?: true };
 
 interface StoreView {
   readonly owner: string;

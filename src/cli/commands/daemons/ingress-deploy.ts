@@ -110,9 +110,7 @@ export function operatorOf({ master }: ServiceFlags): OperatorFlags {
 }
 
 export async function listSecrets(client: ServicesClient): Promise<readonly string[]> {
-  const { secrets } = await client.get<{ readonly secrets: readonly { readonly name: string }[] }>(
-    "/v2/secrets",
-  );
+  const { secrets } = await client.get("/v2/secrets");
   return secrets.map(({ name }) => name);
 }
 

@@ -1,5 +1,6 @@
 // The debugger's `show` command: an overview of the cluster, or one of its tables.
 import { CLUSTER_VARIABLES, type Value } from "../../../debugger/index.ts";
+import type { View } from "../../../host/history-views.ts";
 import { TABLES } from "../../../host/log-tools/debug-views.ts";
 import { closestMatch } from "../../../kernel/suggest.ts";
 import { table } from "../../output/table.ts";
@@ -13,24 +14,10 @@ const ROWS_PRINTED_MAX = 100;
 /** These columns matter most when they are zero. */
 const COUNT_COLUMNS = ["running", "healthy"];
 
-interface Overview {
-  readonly index: number;
-  readonly time: number;
-  readonly leader: { readonly id: string; readonly term: number } | null;
-  readonly agents: Readonly<Record<string, number>>;
-  readonly frameworks: number;
-  readonly tasks: Readonly<Record<string, number>>;
-  readonly total: Amounts;
-  readonly used: Amounts;
-  readonly offered: Amounts;
-  readonly waiting: readonly { readonly name: string }[];
-}
-
-type Amounts = Readonly<Record<"cpus" | "mem" | "gpus", number>>;
-
 export async function showOverview(session: DebugSession): Promise<Reply> {
   const value = await queryView(session, "overview", { at: queryPosition(session) });
-  const { index, time, leader, agents, frameworks, tasks, total, used, offered, waiting } = value as Overview;
+  const { index, time, leader, agents, frameworks, tasks, total, used, offered, waiting } =
+    value as View<"overview">;
   const rows = [
     ["leader", leader === null ? "none" : `${leader.id}, term ${leader.term}`],
     ["agents", formatCounts(agents)],

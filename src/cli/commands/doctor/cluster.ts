@@ -3,7 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ReachabilityReport } from "../../../contract/calls/reachability.ts";
-import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
+import type { Output } from "../../../contract/calls/route-request.ts";
 import { checkValidity } from "../../../host/doctor/certificates.ts";
 import { checkProcesses, type ProcessReport } from "../../../host/doctor/cluster.ts";
 import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
@@ -151,9 +151,9 @@ async function adviseOnLimits(
   isProduction: boolean,
 ): Promise<readonly Finding[]> {
   const body = await read(leader, "/tepui/v1/namespaces");
-  const { namespaces = [] } = (body.ok ? JSON.parse(body.value) : {}) as {
-    readonly namespaces?: readonly NamespaceInfo[];
-  };
+  const { namespaces = [] } = (body.ok ? JSON.parse(body.value) : {}) as Partial<
+    Output<"GET /tepui/v1/namespaces">
+  >;
   if (namespaces.length === 0 && !isProduction) return [];
   if (!body.ok) return [finding("limits", "skipped", `cannot list the namespaces: ${body.error}`)];
   const credentials = await credentialsFor(null).catch(() => undefined);

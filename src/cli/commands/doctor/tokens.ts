@@ -1,20 +1,16 @@
 // Reports the tokens of namespaces that an earlier release gave a principal that others have too.
+import type { ItemOf } from "../../../contract/calls/route-request.ts";
 import { type Finding, finding, listNames } from "../../../host/doctor/finding.ts";
 import { namespacePrincipal, namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { BUILT_IN } from "../../../migrations/state/token-principals.ts";
 
-interface ListedToken {
-  readonly id: string;
-  readonly principal: string;
-  readonly namespace?: string;
-  readonly collidesWith?: readonly string[];
-}
+type ListedToken = ItemOf<"GET /tepui/v1/tokens", "tokens">;
 
 /** @param listing of /tepui/v1/tokens, which has the collisions only for the cluster's admins */
 export function checkTokenPrincipals(listing: Result<string, string>): readonly Finding[] {
   const { tokens = [] } = (listing.ok ? JSON.parse(listing.value) : {}) as {
-    readonly tokens?: readonly ListedToken[];
+    tokens?: readonly ListedToken[];
   };
   const colliding = tokens.filter(({ collidesWith }) => collidesWith !== undefined);
   return [

@@ -19,9 +19,9 @@ export async function fetchDiagnoses(
   masters: readonly string[],
   query: Readonly<Record<string, string>> = {},
 ): Promise<readonly DiagnosisReport[]> {
-  const path = `/tepui/v1/history/diagnoses?${new URLSearchParams(query)}`;
+  const path = `/tepui/v1/history/diagnoses?${new URLSearchParams(query)}` as const;
   const response = await queryLeader(path, electionTarget(masters)).catch(() => undefined);
-  return (response as { readonly diagnoses: readonly DiagnosisReport[] } | undefined)?.diagnoses ?? [];
+  return response?.diagnoses ?? [];
 }
 
 /** The causes on one line, for progress messages; undefined if there is none. */

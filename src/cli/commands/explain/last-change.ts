@@ -1,6 +1,6 @@
 // Fetches the last change and the first failure of a workload for `tepui why`.
 import { type Diagnosis, isFailure } from "../../../explain/causes/model.ts";
-import type { LastChange, Regression } from "../../../host/format/timeline-lines.ts";
+import type { View } from "../../../host/history-views.ts";
 import type { HistoryClient } from "../../client/history.ts";
 import { isTimeout, requestJson } from "../../client/http.ts";
 import { electionTarget, findLeader } from "../../client/masters.ts";
@@ -13,7 +13,7 @@ const REGRESSION_WAIT_MS_MAX = 20_000;
 const NOUNS = { "last-change": "the last change", regression: "the first failure" };
 
 export function fetchLastChange(history: HistoryClient, masters: readonly string[], subject: string) {
-  return search<LastChange>(history, masters, "last-change", subject);
+  return search(history, masters, "last-change", subject);
 }
 
 export async function fetchRegressions(
@@ -24,24 +24,24 @@ export async function fetchRegressions(
   const failing = diagnoses.filter(({ causes, run }) => run === undefined && causes.some(isFailure));
   const responses = failing
     .slice(0, WORKLOADS_COMPARED_MAX)
-    .map(({ name }) => search<{ regression: Regression | null }>(history, masters, "regression", name));
+    .map(({ name }) => search(history, masters, "regression", name));
   return (await Promise.all(responses)).flatMap((each) => each?.regression ?? []);
 }
 
 /** Undefined if the leader denies the request or is slow, so that `why` can still print the rest. */
-async function search<View>(
+async function search<Path extends keyof typeof NOUNS>(
   history: HistoryClient,
   masters: readonly string[],
-  view: keyof typeof NOUNS,
+  view: Path,
   subject: string,
-): Promise<View | undefined> {
-  if (history.isRecording) return (await history.get(view, { subject })) as View;
+): Promise<View<Path> | undefined> {
+  if (history.isRecording) return await history.get(view, { subject });
   try {
     const leader = await findLeader(electionTarget(masters));
     const url = `http://${leader}/tepui/v1/history/${view}?${new URLSearchParams({ ...history.atQuery, subject })}`;
     return (await requestJson(url, {
       timeoutMs: view === "regression" ? REGRESSION_WAIT_MS_MAX : LAST_CHANGE_WAIT_MS_MAX,
-    })) as View;
+    })) as View<Path>;
   } catch (error) {
     if (isTimeout(error))
       printNotice(

@@ -22,10 +22,10 @@ export async function warnOfNeverFitting(
   const target = electionTarget(masters);
   for (const [name, demand] of tasks) {
     reportGpuDefaults(name, demand.resources);
-    const path = `/tepui/v1/history/placement?${new URLSearchParams({ task: formatPlannedTask(demand) })}`;
+    const path =
+      `/tepui/v1/history/placement?${new URLSearchParams({ task: formatPlannedTask(demand) })}` as const;
     // A client may reach only the services, or lack the right to read the history.
-    const response = await queryLeader(path, target).catch(() => ({}));
-    const { reason } = response as { readonly reason?: WaitReason | null };
+    const { reason } = await queryLeader(path, target).catch(() => ({ reason: null }));
     if (!reason || !(reason.isPermanent || isDryRun)) continue;
     printNotice(`Warning: ${name} cannot start${reason.isPermanent ? "" : " now"}: ${reason.text}`);
     if (reason.isPermanent) neverFits.push({ name, reason });

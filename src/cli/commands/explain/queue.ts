@@ -55,11 +55,11 @@ async function show(search: string | undefined, flags: QueueFlags): Promise<void
 /** The masters limit the rows of one response. */
 async function fetchRows(history: HistoryClient, query: Query, limit: number): Promise<QueuePage> {
   for (let rows: readonly QueueRow[] = []; ;) {
-    const page = (await history.get("queue", {
+    const page = await history.get("queue", {
       ...query,
       offset: `${rows.length}`,
       limit: `${limit - rows.length}`,
-    })) as QueuePage;
+    });
     const { now, length, total, restartHolds } = page;
     rows = rows.concat(page.rows);
     if (page.rows.length === 0 || rows.length >= Math.min(limit, total))
@@ -69,9 +69,8 @@ async function fetchRows(history: HistoryClient, query: Query, limit: number): P
 
 /** Undefined if the masters deny the request, so that commands can still print the rest. */
 export function tryFetchQueue(masters: readonly string[], query: Query): Promise<QueuePage | undefined> {
-  const path = `/tepui/v1/history/queue?${new URLSearchParams(query)}`;
-  const page = queryLeader(path, electionTarget(masters)) as Promise<QueuePage>;
-  return page.catch(() => undefined);
+  const path = `/tepui/v1/history/queue?${new URLSearchParams(query)}` as const;
+  return queryLeader(path, electionTarget(masters)).catch(() => undefined);
 }
 
 export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {

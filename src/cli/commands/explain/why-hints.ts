@@ -16,8 +16,7 @@ export function hangHints({ kind, name, run, running, causes }: DiagnosisReport)
 
 /** The service `db` of the stack `blog` is `/NAMESPACE/blog/db` or `/db.blog`. Empty if no service has such a name. */
 export async function stackHint(history: HistoryClient, name: string): Promise<string> {
-  const page = await history.tryGet("services", { search: name });
-  const { rows = [] } = (page ?? {}) as { readonly rows?: readonly { readonly id: string }[] };
+  const { rows = [] } = (await history.tryGet("services", { search: name })) ?? {};
   const ids = rows.map(({ id }) => id).filter((id) => id.includes(`/${name}/`) || id.endsWith(`.${name}`));
   return ids.length === 0
     ? ""

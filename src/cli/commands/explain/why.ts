@@ -6,7 +6,7 @@ import { type DiagnosisReport, reportLines } from "../../../explain/causes/forma
 import { pendingReason } from "../../../explain/cluster/pending-reason.ts";
 import type { Readable, WhyReport } from "../../../explain/cluster/why.ts";
 import { formatWhyReport } from "../../../explain/cluster/why-report.ts";
-import { type Orphan, type OrphansView, orphanLines } from "../../../explain/workloads/orphans.ts";
+import { type Orphan, orphanLines } from "../../../explain/workloads/orphans.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   formatResourceRequest,
@@ -302,8 +302,6 @@ async function promptForMatch(subject: string, reports: readonly Report[]): Prom
 }
 
 function createSource(history: HistoryClient, flags: WhyFlags): Source {
-  const tryGet = <View>(view: string, query: QueueFilter = {}) =>
-    history.tryGet(view, query) as Promise<View | undefined>;
   return {
     reports: (subject, needs) =>
       queryReports(history, flags, {
@@ -316,12 +314,11 @@ function createSource(history: HistoryClient, flags: WhyFlags): Source {
       }),
     async diagnoses(search) {
       const query = { search, now: `${history.now}` };
-      return (await tryGet<{ diagnoses: readonly DiagnosisReport[] }>("diagnoses", query))?.diagnoses ?? [];
+      return (await history.tryGet("diagnoses", query))?.diagnoses ?? [];
     },
-    orphans: async () => (await tryGet<OrphansView>("orphans"))?.orphans ?? [],
-    queue: (filter) => tryGet<QueuePage>("queue", { ...filter, limit: `${QUEUE_ROWS_MAX}` }),
-    pendingWorkload: async (name) =>
-      (await tryGet<PendingWorkload>(`waiting/${encodeURIComponent(name)}`)) ?? null,
+    orphans: async () => (await history.tryGet("orphans"))?.orphans ?? [],
+    queue: (filter) => history.tryGet("queue", { ...filter, limit: `${QUEUE_ROWS_MAX}` }),
+    pendingWorkload: async (name) => (await history.tryGet(`waiting/${encodeURIComponent(name)}`)) ?? null,
   };
 }
 

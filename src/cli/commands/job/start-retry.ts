@@ -80,7 +80,9 @@ async function retry(name: string, flags: RetryFlags, command: Command): Promise
   const timeLimitSeconds = timeLimit && Math.ceil(timeLimit);
   const request: RetryRequest = { all, ...omitUndefined({ mem, timeLimitSeconds }) };
   const retried = await client.send<RunView>("POST", `${path}/actions/retry`, request);
-  const attempts = new Map(before.tasks.map(({ id, index }) => [index, parseTaskId(id)?.attempt ?? 0]));
+  const attempts = new Map<number | undefined, number>(
+    before.tasks.map(({ id, index }) => [index, parseTaskId(id)?.attempt ?? 0]),
+  );
   await followRun(client, jobId, retried, flags, ({ id }) => {
     const { index, attempt = 0 } = parseTaskId(id) ?? {};
     return attempt > (attempts.get(index) ?? 0);

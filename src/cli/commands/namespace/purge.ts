@@ -2,7 +2,6 @@
 // masters' list, so an interrupted purge can be run again.
 import { constants } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { OrphansView } from "../../../explain/workloads/orphans.ts";
 import { describeRemains, REMAIN_KINDS, type Remain } from "../../../kernel/declarations/remains.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
@@ -46,7 +45,7 @@ export async function purge(namespace: string, flags: RemoveFlags): Promise<void
 
 /** A restore has lost their definitions, so no deletion of one would stop them. */
 async function stopOrphans(namespace: string, flags: RemoveFlags): Promise<void> {
-  const { orphans } = (await queryLeader("/tepui/v1/history/orphans", clusterTarget(flags))) as OrphansView;
+  const { orphans } = await queryLeader("/tepui/v1/history/orphans", clusterTarget(flags));
   const ids = new Set(
     orphans.flatMap(({ type, state, id }) => (type === "task" && state === "orphan" ? id : [])),
   );

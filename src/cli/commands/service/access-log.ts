@@ -33,7 +33,7 @@ export async function printAccessLog(
     let page: AccessLogPage;
     do {
       const query = new URLSearchParams({ since: String(Math.floor(flags.since ?? 0)), cursor });
-      page = await client.get<AccessLogPage>(`/v2/ingress/access-log${id}?${query}`);
+      page = await client.get(`/v2/ingress/access-log${id}?${query}`);
       cursor = page.cursor;
       pushAll(entries, page.entries);
     } while (page.hasMore);

@@ -14,7 +14,7 @@ export interface CanaryFlags {
 type Labels = Readonly<Record<string, string>>;
 
 export async function fetchCanaries(client: ServicesClient): Promise<readonly CanaryStatus[]> {
-  return (await client.get<{ readonly canaries: readonly CanaryStatus[] }>("/v2/canaries")).canaries;
+  return (await client.get("/v2/canaries")).canaries;
 }
 
 export async function fetchCanariesOf(client: ServicesClient, id: string): Promise<CanaryStatus | undefined> {

@@ -1,7 +1,6 @@
 // `tepui service renew`, and the wait for the ACME account of `tepui ingress --http`.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import type { RenewedHosts } from "../../../frameworks/services/api/handlers/certificates.ts";
 import type { SiteList } from "../../../frameworks/services/api/handlers/ingress.ts";
 import { formatTime } from "../../../frameworks/services/ingress/http/certificate-plan.ts";
 import { HOSTS_WAIT_MS_MAX, PROXY_SYNC_MS } from "../../../frameworks/services/ingress/http/limits.ts";
@@ -32,7 +31,7 @@ async function renew(name: string, named: readonly string[], flags: RenewFlags):
   const id = absolutePath(name);
   const query = new URLSearchParams({ revoke: String(flags.revoke === true) });
   for (const host of named) query.append("host", host.trim().toLowerCase().replace(/\.$/, ""));
-  const { hosts } = await client.send<RenewedHosts>("POST", `/v2/ingress/sites${id}/renew?${query}`);
+  const { hosts } = await client.send("POST", `/v2/ingress/sites${id}/renew?${query}`);
   printNotice("waiting for the ACME server; the orders continue if you interrupt this command");
   const { sites } = await awaitRenewals(client, id, hosts);
   const revoked = flags.revoke === true ? "; the old one is revoked" : "";

@@ -1,7 +1,8 @@
 // Waits for the outcome of a change, rolls it back after `--rollback-after`, and prints the result.
 
+import type { DeploymentResult } from "../../../frameworks/services/api/responses.ts";
 import { type CanaryStatus, canaryLines } from "../../../frameworks/services/canary-status.ts";
-import type { DeploymentResult, DeploymentView } from "../../../host/definitions/service-types.ts";
+import type { DeploymentView } from "../../../host/definitions/service-types.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";

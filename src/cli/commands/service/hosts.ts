@@ -13,8 +13,8 @@ import { printNotice } from "../../output/terminal.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 
 export function fetchSites(client: ServicesClient, ids: readonly string[]): Promise<SiteList> {
-  const query = ids.length === 1 ? `?${new URLSearchParams({ id: ids.join() })}` : "";
-  return client.get<SiteList>(`/v2/ingress/sites${query}`);
+  const query = ids.length === 1 ? (`?${new URLSearchParams({ id: ids.join() })}` as const) : "";
+  return client.get(`/v2/ingress/sites${query}`);
 }
 
 export function hasNewRoutes(before: KVLabels = {}, after: KVLabels = {}): boolean {

@@ -1,12 +1,13 @@
 // `tepui service scale`, `restart`, `promote` and `rm`, and the flags of `rollback`.
 
 import type { Command } from "commander";
+import type { DeploymentResult } from "../../../frameworks/services/api/responses.ts";
 import { hasMembersLabel } from "../../../frameworks/services/definitions/members.ts";
-import type { AppDefinition, PodDefinition } from "../../../frameworks/services/definitions/types.ts";
+import type { AppDefinition } from "../../../frameworks/services/definitions/types.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { conflictQuery, sendPod } from "../../../host/definitions/service-plan.ts";
-import type { DeploymentResult, DeploymentView, PodView } from "../../../host/definitions/service-types.ts";
+import type { DeploymentView, PodView } from "../../../host/definitions/service-types.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
@@ -83,8 +84,8 @@ export function addLifecycleCommands(parent: Command): void {
 async function promote(name: string, flags: FollowFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const path = `/v2/canaries${id}/promote?force=${flags.force === true}`;
-  const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
+  const path = `/v2/canaries${id}/promote?force=${flags.force === true}` as const;
+  const deployed = await undefinedIfNotFound(client.send("POST", path));
   if (deployed === undefined) throw await serviceNotFound(client, id);
   reportDeployment(deployed, flags, [`${id} is promoted`], await followDeployment(client, deployed, flags));
 }
@@ -119,7 +120,7 @@ async function scalePod(
   instances: number,
   query: string,
 ): Promise<DeploymentResult> {
-  const pod = await undefinedIfNotFound(client.get<PodView & PodDefinition>(`/v2/pods${id}`));
+  const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
   if (pod === undefined) throw await serviceNotFound(client, id);
   if ("autoscaling" in pod)
     throw new RejectedError(`${id} is autoscaled; change its autoscaling with tepui service apply`);

@@ -7,7 +7,6 @@ import { isPrimary } from "../../../explain/causes/model.ts";
 import { isCanary } from "../../../frameworks/services/canary-status.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/settings/labels.ts";
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
-import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
 import { absolutePath, aliasesOf } from "../../../frameworks/shared/definitions/paths.ts";
 import { configLines } from "../../../host/definitions/config-summary.ts";
 import type { AppView, PodStatusView, PodView, TaskView } from "../../../host/definitions/service-types.ts";
@@ -226,7 +225,7 @@ function instanceTable(
 /** One for each task, or none if all tasks have the current configuration. */
 function versionsInUpdate({ tasks = [], versionInfo }: AppView): readonly string[] {
   const versions = tasks.map(({ version }) =>
-    version < (versionInfo?.lastConfigChangeAt ?? "") ? "old" : "new",
+    version !== undefined && version < (versionInfo?.lastConfigChangeAt ?? "") ? "old" : "new",
   );
   return versions.includes("old") ? versions : [];
 }
@@ -242,7 +241,7 @@ async function labelErrorLines(
 ): Promise<readonly string[]> {
   if (Object.keys(labels).length === 0) return [];
   const { errors } = await client
-    .get<{ readonly errors: readonly LabelError[] }>(`/v2/discovery/errors?${new URLSearchParams({ id })}`)
+    .get(`/v2/discovery/errors?${new URLSearchParams({ id })}`)
     .catch(() => ({ errors: [] }));
   return errors.length === 0 ? [] : ["", ...errors.map(({ label, message }) => `label ${label} ${message}`)];
 }
@@ -269,7 +268,7 @@ async function causeLines(
 const VERSIONS_LISTED_MAX = 5;
 
 function taskRow(task: TaskView, hasOwnAddress: boolean): readonly string[] {
-  const { host, id, ports, startedAt = "", state } = task;
+  const { host = "", id, ports, startedAt = "", state } = task;
   const health = isHealthy(task);
   const published = ports.length === 0 ? host : ports.map((port) => formatAddress({ host, port })).join(", ");
   const own = hasOwnAddress ? task.ipAddresses?.[0]?.ipAddress : undefined;

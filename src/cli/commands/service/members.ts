@@ -1,7 +1,7 @@
 // `tepui service restart --member` and `tepui service replace`, and the table of members in `tepui service show`.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import type { MemberView } from "../../../frameworks/services/api/handlers/members.ts";
+import type { ServiceMember } from "../../../frameworks/services/api/responses.ts";
 import { MEMBERS_MAX } from "../../../frameworks/services/core/limits.ts";
 import { hasMembers } from "../../../frameworks/services/core/run-spec.ts";
 import { hasMembersLabel } from "../../../frameworks/services/definitions/members.ts";
@@ -60,8 +60,8 @@ export function addReplace(parent: Command): void {
 async function replaceInstance(name: string, flags: MemberFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const instance = encodeURIComponent(flags.instance ?? "");
-  const path = `/v2/volumes${absolutePath(name)}/${instance}/replace?force=${flags.force === true}`;
-  const response = await client.send<object>("POST", path);
+  const path = `/v2/volumes${absolutePath(name)}/${instance}/replace?force=${flags.force === true}` as const;
+  const response = await client.send("POST", path);
   if (flags.json === true) printJson(response);
   else print(`${flags.instance} is being replaced. Its volumes are retained; see tepui service volumes`);
 }
@@ -73,8 +73,8 @@ export async function changeMember(
 ): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const path = `/v2/members${id}/${flags.member}/${action}?force=${flags.force === true}`;
-  const { member: before } = await client.send<{ readonly member: MemberView }>("POST", path);
+  const path = `/v2/members${id}/${flags.member}/${action}?force=${flags.force === true}` as const;
+  const { member: before } = await client.send("POST", path);
   for (const volume of action === "replace" ? before.volumes : [])
     printNotice(`the former volume ${volume} is kept as ${volume}-replaced-N; see tepui volume ls`);
   const member = flags.detach === true ? before : await waitUntilReady(client, id, before, flags);
@@ -88,9 +88,9 @@ export async function changeMember(
 async function waitUntilReady(
   client: ServicesClient,
   id: string,
-  before: MemberView,
+  before: ServiceMember,
   { master }: ServiceFlags,
-): Promise<MemberView> {
+): Promise<ServiceMember> {
   const launches = new Set<string>();
   let printed: string | undefined;
   for (let polls = 1; ; polls++) {
@@ -113,8 +113,8 @@ async function waitUntilReady(
   }
 }
 
-async function fetchMembers(client: ServicesClient, id: string): Promise<readonly MemberView[]> {
-  return (await client.get<{ readonly members: readonly MemberView[] }>(`/v2/members${id}`)).members;
+async function fetchMembers(client: ServicesClient, id: string): Promise<readonly ServiceMember[]> {
+  return (await client.get(`/v2/members${id}`)).members;
 }
 
 export async function memberLines(client: ServicesClient, { id, labels }: AppView): Promise<readonly Line[]> {

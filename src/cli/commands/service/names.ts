@@ -6,7 +6,7 @@ import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
 import { fetchServiceIds } from "./not-found.ts";
 import { undefinedIfNotFound } from "./progress.ts";
-import { covers, type VolumeList } from "./volumes.ts";
+import { covers } from "./volumes.ts";
 
 /** Returns the path of the one service that has this alias, unless the name is itself a path in use. */
 export async function resolveServiceName(name: string, flags: ServiceFlags): Promise<string> {
@@ -29,7 +29,7 @@ async function findByAlias(name: string, flags: ServiceFlags): Promise<string | 
 async function hasGroupOrVolumes(client: ServicesClient, id: string): Promise<boolean> {
   const [group, listing] = await Promise.all([
     undefinedIfNotFound(client.get(`/v2/groups${id}`)),
-    undefinedIfNotFound(client.get<VolumeList>("/v2/volumes")),
+    undefinedIfNotFound(client.get("/v2/volumes")),
   ]);
   return group !== undefined || listing?.volumes.some(({ service }) => covers(id, service)) === true;
 }

@@ -64,6 +64,7 @@ function appProgress(app: AppView, version: string): Progress {
   const ready = tasks.filter(
     (task) =>
       task.state === "TASK_RUNNING" &&
+      task.version !== undefined &&
       task.version >= since &&
       (healthChecks.length === 0 || isHealthy(task) === true),
   );

@@ -1,7 +1,9 @@
 // `tepui rebalance`: moves instances until each service is spread over the zones and agents again.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
-import type { Move, RebalancePlan } from "../../../frameworks/services/interfaces.ts";
+import type { Moving } from "../../../frameworks/services/api/responses.ts";
+import type { Move } from "../../../frameworks/services/interfaces.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
@@ -18,8 +20,6 @@ interface RebalanceFlags extends ServiceFlags {
   readonly dryRun?: boolean;
   readonly detach?: boolean;
 }
-
-type Moving = Omit<Move, "to">;
 
 export function rebalanceCommand(): Command {
   const command = new Command("rebalance")
@@ -41,7 +41,7 @@ async function rebalance(names: readonly string[], flags: RebalanceFlags): Promi
   const query = new URLSearchParams({ dryRun: String(flags.dryRun === true) });
   for (const name of names) query.append("id", absolutePath(name));
   if (names.length === 0 && flags.namespace !== undefined) query.set("namespace", flags.namespace);
-  const plan = await client.send<RebalancePlan>("POST", `/v2/rebalance?${query}`);
+  const plan = await client.send("POST", `/v2/rebalance?${query}`);
   const { moves, skipped } = plan;
   const rows = moves.map((move) => [
     move.service,
@@ -59,7 +59,7 @@ async function rebalance(names: readonly string[], flags: RebalanceFlags): Promi
 }
 
 async function fetchMoving(client: ServicesClient): Promise<readonly Moving[]> {
-  return (await client.get<{ readonly moves: readonly Moving[] }>("/v2/rebalance")).moves;
+  return (await client.get("/v2/rebalance")).moves;
 }
 
 /** @throws Error if the scheduler has canceled a move */
@@ -67,7 +67,7 @@ async function waitForMoves(client: ServicesClient, moves: readonly Move[]): Pro
   const ids = new Set(moves.map(({ instance }) => instance));
   while ((await fetchMoving(client)).some(({ instance }) => ids.has(instance))) await sleep(POLL_MS);
   const query = new URLSearchParams({ dryRun: "true" });
-  const rest = await client.send<RebalancePlan>("POST", `/v2/rebalance?${query}`);
+  const rest = await client.send("POST", `/v2/rebalance?${query}`);
   const stuck = rest.moves.find(({ instance }) => ids.has(instance));
   if (stuck !== undefined)
     throw new Error(

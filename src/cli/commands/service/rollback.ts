@@ -1,8 +1,7 @@
 // `tepui service rollback`. The scheduler chooses the version, and the command names every service that changes.
 
-import type { RolledBackService } from "../../../frameworks/services/api/handlers/rollbacks.ts";
+import type { RolledBackService } from "../../../frameworks/services/api/responses.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
-import type { DeploymentResult } from "../../../host/definitions/service-types.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
@@ -14,10 +13,6 @@ import { undefinedIfNotFound } from "./progress.ts";
 interface RollbackFlags extends FollowFlags {
   readonly to?: string;
   readonly deployment?: boolean;
-}
-
-interface Rollback extends DeploymentResult {
-  readonly services?: readonly RolledBackService[];
 }
 
 export async function rollback(name: string, flags: RollbackFlags): Promise<void> {
@@ -35,7 +30,7 @@ export async function rollback(name: string, flags: RollbackFlags): Promise<void
     deployment: `${deployment}`,
     ...(to !== undefined && { to }),
   });
-  const result = await client.send<Rollback>("POST", `/v2/rollbacks${id}?${query}`);
+  const result = await client.send("POST", `/v2/rollbacks${id}?${query}`);
   const lines = (result.services ?? []).map(describe);
   // Standard output then has only the deployment's id.
   if (flags.detach === true && lines.length > 1) for (const line of lines) printNotice(line);

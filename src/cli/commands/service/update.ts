@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { isOnAgent } from "../../../contract/named-volumes.ts";
+import type { DeploymentResult } from "../../../frameworks/services/api/responses.ts";
 import { CANARY_LABEL } from "../../../frameworks/services/core/settings/labels.ts";
 import {
   defaultStrategiesOf,
@@ -17,7 +18,6 @@ import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.t
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { conflictQuery } from "../../../host/definitions/service-plan.ts";
-import type { DeploymentResult } from "../../../host/definitions/service-types.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { POOL_ATTRIBUTE } from "../../../kernel/agents/pools.ts";
 import { isObject } from "../../../kernel/is-object.ts";

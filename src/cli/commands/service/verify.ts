@@ -1,9 +1,9 @@
 // Checks that applied services serve. An unchanged definition starts no deployment, so its success says nothing about that.
 
+import type { DeploymentResult } from "../../../frameworks/services/api/responses.ts";
 import type { CanaryStatus } from "../../../frameworks/services/canary-status.ts";
 import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { type ServicePlan, unchangedSpecs } from "../../../host/definitions/service-plan.ts";
-import type { DeploymentResult } from "../../../host/definitions/service-types.ts";
 import { partition } from "../../../kernel/lists.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import type { HostFlags } from "../../flags/host-flags.ts";

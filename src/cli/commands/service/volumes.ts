@@ -1,7 +1,7 @@
 // `tepui service volumes`, and the reports on retained volumes that other commands print when they delete a service.
 
 import type { Command } from "commander";
-import type { VolumeView } from "../../../frameworks/services/api/handlers/volumes.ts";
+import type { VolumeView } from "../../../frameworks/services/api/responses.ts";
 import { allVolumesOf } from "../../../frameworks/services/core/members/member-spec.ts";
 import { unreachableTimeoutsOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
@@ -15,10 +15,6 @@ import { confirmDeletion, yesSetting } from "../../output/confirm.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { undefinedIfNotFound } from "./progress.ts";
-
-export interface VolumeList {
-  readonly volumes: readonly VolumeView[];
-}
 
 export function addVolumes(parent: Command): void {
   const command = parent
@@ -40,8 +36,8 @@ async function run(
   if (flags.rm === true) await confirmGroupVolumes(client, [id], flags, "retained");
   const volumes =
     flags.rm === true
-      ? (await client.send<VolumeList>("DELETE", `/v2/volumes${id}`)).volumes
-      : (await client.get<VolumeList>("/v2/volumes")).volumes.filter(({ service }) => covers(id, service));
+      ? (await client.send("DELETE", `/v2/volumes${id}`)).volumes
+      : (await client.get("/v2/volumes")).volumes.filter(({ service }) => covers(id, service));
   if (flags.json === true) printJson({ volumes });
   else if (flags.rm === true) print(volumes.map((each) => `deleted ${describe(each)}`));
   else print(table(["SERVICE", "VOLUME", "MB", "AGENT", "STATE"], volumes.map(row)));
@@ -55,7 +51,7 @@ export async function confirmGroupVolumes(
   only?: VolumeView["state"],
 ): Promise<void> {
   if (flags.yes === true) return;
-  const { volumes } = await client.get<VolumeList>("/v2/volumes");
+  const { volumes } = await client.get("/v2/volumes");
   const unnamed = volumes.filter(
     ({ service, state }) =>
       state === (only ?? state) && !ids.includes(service) && ids.some((id) => covers(id, service)),
@@ -94,8 +90,7 @@ export function namedVolumeNotices(before: DesiredState, ids: readonly string[])
 
 /** @param ids deleted services or groups */
 export async function reportRetainedVolumes(client: ServicesClient, ids: readonly string[]): Promise<void> {
-  const list =
-    ids.length === 0 ? undefined : await undefinedIfNotFound(client.get<VolumeList>("/v2/volumes"));
+  const list = ids.length === 0 ? undefined : await undefinedIfNotFound(client.get("/v2/volumes"));
   for (const id of ids) {
     const retained = list?.volumes.filter(({ service }) => covers(id, service)) ?? [];
     for (const volume of retained) printNotice(`retained ${describe(volume)}`);

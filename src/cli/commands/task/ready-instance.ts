@@ -1,5 +1,3 @@
-// Chooses among the instances of a service, which are interchangeable. Its members are not, and have names of their own.
-import type { Backend } from "../../../frameworks/services/api/render/backends.ts";
 import type { AppView } from "../../../host/definitions/service-types.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { type ClusterTask, findReachableTask, matchTasks, servicePathOf } from "../../client/tasks.ts";
@@ -31,9 +29,8 @@ export async function findInstance(
 
 /** Empty if the services do not respond, which is when an operator needs a shell most. */
 async function fetchReadyIds(path: string, flags: ServiceFlags): Promise<readonly string[]> {
-  type Response = { readonly app: AppView & { readonly backends?: readonly Backend[] } };
   const response = await createServicesClient(flags)
-    .then((client) => client.get<Response>(`/v2/apps${path}?embed=app.backends`))
+    .then((client) => client.get<{ readonly app: AppView }>(`/v2/apps${path}?embed=app.backends`))
     .catch(() => undefined);
   const { tasks = [], backends = [], healthChecks = [] } = response?.app ?? {};
   // Only a service with ports has backends, which have also passed their readiness checks.

@@ -1,6 +1,8 @@
 // `tepui top`: shows the resource usage of tasks, as measured by their agents.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
+import type { ResourceStatistics } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
@@ -31,24 +33,6 @@ interface TopFlags extends OperatorFlags {
 interface Container {
   readonly container_id: { readonly value: string };
   readonly resource_statistics?: ResourceStatistics;
-}
-
-export interface ResourceStatistics {
-  /** Seconds. */
-  readonly timestamp: number;
-  readonly cpus_user_time_secs?: number;
-  readonly cpus_system_time_secs?: number;
-  readonly cpus_soft_limit?: number;
-  readonly mem_working_set_bytes?: number;
-  readonly mem_rss_bytes?: number;
-  readonly mem_total_bytes?: number;
-  readonly mem_limit_bytes?: number;
-  readonly mem_soft_limit_bytes?: number;
-  readonly processes?: number;
-  readonly gpus_used?: number;
-  readonly gpus_measured?: number;
-  readonly gpu_mem_used_bytes?: number;
-  readonly gpu_mem_total_bytes?: number;
 }
 
 export interface TaskUsage {

@@ -3,6 +3,7 @@
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
+import type { AppliedDefinition, StoredDefinition } from "../../shared/api/definition-responses.ts";
 import { errorReply, json, notFound, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import { checkRevision, revisionOf } from "../../shared/api/revision.ts";
@@ -27,7 +28,7 @@ export function getJobDefinition(
   jobs: RunningJobs,
   { params: { id = "" } }: ApiRequest,
   { namespaces }: RequestScope,
-): Reply {
+): Reply<StoredDefinition> {
   const job = jobs.state().jobs.get(id);
   if (job === undefined) return notFound(`Job '${id}' does not exist`);
   const fields = renderDefinition(job.definition);
@@ -45,7 +46,7 @@ export async function postJobDefinition(
   jobs: RunningJobs,
   request: ApiRequest,
   scope: RequestScope,
-): Promise<Reply> {
+): Promise<Reply<AppliedDefinition>> {
   const admitted = await admit(scope, request);
   if (!admitted.ok) return errorReply(admitted.error);
   // The user's verdicts are loaded, so no other request runs between this check and the change.

@@ -2,7 +2,7 @@
 
 import { isObject } from "../../../kernel/is-object.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
-import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
+import { errorJson, errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import { unknownRunMessage } from "../core/adoption.ts";
@@ -241,23 +241,23 @@ function unknownEmbed(): Reply {
   return message(400, `Unknown embed options. Valid options are: ${EMBEDS.join(", ")}`);
 }
 
-function jobNotFound(request: ApiRequest): Reply {
-  return json({ id: idOf(request), message: "Job not found" }, 404);
+function jobNotFound(request: ApiRequest): Reply<never> {
+  return errorJson({ id: idOf(request), message: "Job not found" }, 404);
 }
 
 function scheduleNotFound({ params }: ApiRequest): Reply {
   return json({ id: params.schedule, message: "Schedule not found" }, 404);
 }
 
-function runNotFound(request: ApiRequest, text = "Job Run not found"): Reply {
-  return json({ jobSpec: idOf(request), id: request.params.run, message: text }, 404);
+function runNotFound(request: ApiRequest, text = "Job Run not found"): Reply<never> {
+  return errorJson({ jobSpec: idOf(request), id: request.params.run, message: text }, 404);
 }
 
-function validationError(path: string, error: string): Reply {
+function validationError(path: string, error: string): Reply<never> {
   return errorReply(validationRejection([{ path, errors: [error] }]));
 }
 
-export function rejectionReply(rejection: JobRejection, request: ApiRequest): Reply {
+export function rejectionReply(rejection: JobRejection, request: ApiRequest): Reply<never> {
   switch (rejection.kind) {
     case "job-not-found":
       return jobNotFound(request);

@@ -19,7 +19,7 @@ export function renderJob(
   { definition, progress }: Job,
   embed: ReadonlySet<string>,
   nextOf: (schedule: Schedule) => number | undefined,
-): object {
+) {
   const { id } = definition;
   const hasTasks = !embed.has("taskCounts");
   return {
@@ -37,7 +37,7 @@ export function renderJob(
 export function renderDefinition(
   { id, description, labels, dependencies, schedules, run }: JobDefinition,
   nextOf: (schedule: Schedule) => number | undefined = () => undefined,
-): object {
+) {
   return {
     id,
     ...(description === undefined ? {} : { description }),
@@ -56,7 +56,7 @@ function renderRunSpec({
   secretVersions: _,
   ucr,
   ...runSpec
-}: RunSpec): object {
+}: RunSpec) {
   return {
     ...runSpec,
     maxLaunchDelay: runSpec.maxLaunchDelay ?? NO_DEADLINE_SECONDS,
@@ -76,7 +76,7 @@ function renderRestart(restart: RestartSpec): object {
   return Object.fromEntries(nonDefault);
 }
 
-export function renderSchedule(stored: Schedule, next?: number): object {
+export function renderSchedule(stored: Schedule, next?: number) {
   const { id, cron: _, cronText: __, missedRuns, ...schedule } = stored;
   return {
     id,
@@ -96,7 +96,7 @@ function summaryOf({
   lastFailureAt,
   createdBy,
   definedBy = createdBy,
-}: JobProgress): object {
+}: JobProgress) {
   return {
     ...(definedBy !== undefined && { definedBy }),
     successCount,
@@ -108,7 +108,7 @@ function summaryOf({
 }
 
 /** Newest first. */
-function finishedRuns({ runs, runsByJob }: JobsView, jobId: string, hasTasks: boolean): object {
+function finishedRuns({ runs, runsByJob }: JobsView, jobId: string, hasTasks: boolean) {
   const all = [...(runsByJob.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
   const finished = all.filter(({ run }) => run.end !== undefined);
   const isSuccess = ({ run }: RunState): boolean => run.end?.outcome === "succeeded";
@@ -119,7 +119,7 @@ function finishedRuns({ runs, runsByJob }: JobsView, jobId: string, hasTasks: bo
   };
 }
 
-function renderFinishedRun(runState: RunState, hasTasks: boolean): object {
+function renderFinishedRun(runState: RunState, hasTasks: boolean) {
   const { id, createdAt, end } = runState.run;
   return {
     id,
@@ -134,7 +134,7 @@ function renderFinishedRun(runState: RunState, hasTasks: boolean): object {
 }
 
 /** @param hasTasks false leaves the list of tasks empty */
-export function renderRun(runState: RunState, hasTasks: boolean): object {
+export function renderRun(runState: RunState, hasTasks: boolean) {
   const { id, jobId, createdAt, end, stopping } = runState.run;
   const result = end ?? stopping;
   return {
@@ -150,7 +150,7 @@ export function renderRun(runState: RunState, hasTasks: boolean): object {
   };
 }
 
-function renderSummary({ run, tasks }: RunState): object {
+function renderSummary({ run, tasks }: RunState) {
   const { counts, failedIndices, failures } = summarizeTasks(run, tasks.values());
   return {
     counts,
@@ -166,7 +166,7 @@ function renderSummary({ run, tasks }: RunState): object {
   };
 }
 
-function interruptionsOf({ tasks }: RunState): object {
+function interruptionsOf({ tasks }: RunState) {
   let [preemptions, drains] = [0, 0];
   for (const task of tasks.values()) {
     preemptions += task.preemptions ?? 0;
@@ -179,7 +179,7 @@ function tasksOf({ tasks }: RunState): readonly Task[] {
   return [...tasks.values()].sort((a, b) => a.index - b.index);
 }
 
-function renderTask(run: Run, task: Task): object {
+function renderTask(run: Run, task: Task) {
   const { index, state, startedAt, endedAt, message } = task;
   return {
     id: taskIdOf(run, task),
@@ -193,7 +193,7 @@ function renderTask(run: Run, task: Task): object {
   };
 }
 
-function statusOf({ run, tasks }: RunState): string {
+function statusOf({ run, tasks }: RunState): "INITIAL" | "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED" {
   if (run.end !== undefined) return run.end.outcome === "succeeded" ? "SUCCESS" : "FAILED";
   if (tasks.size === 0) return "INITIAL";
   return tasks.values().some(({ startedAt }) => startedAt !== undefined) ? "ACTIVE" : "STARTING";

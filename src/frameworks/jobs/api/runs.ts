@@ -14,10 +14,18 @@ import type { JobsHandler } from "./context.ts";
 import { rejectionReply } from "./metronome.ts";
 import { renderRun } from "./render.ts";
 
-export interface RunsResponse<Rendered> {
+export interface RunsResponses {
+  "GET /v1/runs": Runs;
+  "POST /v1/runs": RunDetail;
+  "POST /v1/runs/actions/{action}": Runs;
+}
+
+export type RunDetail = ReturnType<typeof renderRunDetail>;
+
+export interface Runs {
   /** The client's principal, to compare with the runs' owners. */
   readonly user: string | null;
-  readonly runs: readonly Rendered[];
+  readonly runs: readonly RunDetail[];
   /** The ids for which the request failed. It has taken effect for all others. */
   readonly errors: readonly RunError[];
 }
@@ -28,7 +36,7 @@ interface RunError extends Pick<Rejection["body"], "message" | "details"> {
   readonly status: number;
 }
 
-export async function postSubmission(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
+export async function postSubmission(jobs: RunningJobs, request: ApiRequest): Promise<Reply<RunDetail>> {
   const body = bodyOf(request);
   const submission = body.ok ? parseSubmission(body.value) : body;
   if (!submission.ok) return errorReply(submission.error);
@@ -47,7 +55,7 @@ export async function postSubmission(jobs: RunningJobs, request: ApiRequest): Pr
   );
 }
 
-export function getRuns(jobs: RunningJobs, { query }: ApiRequest, scope: RequestScope): Reply {
+export function getRuns(jobs: RunningJobs, { query }: ApiRequest, scope: RequestScope): Reply<Runs> {
   const { runs } = jobs.state();
   const names = query.getAll("name");
   const ids = new Set(query.getAll("id").flatMap((text) => text.split(",").filter(Boolean)));
@@ -107,16 +115,16 @@ function notFound(id: string, jobs?: RunningJobs): RunError {
   return { id, status: 404, message: unknownRunMessage(jobs?.restore, id) ?? `run ${id} not found` };
 }
 
-function runsReply(results: readonly (RunState | RunError)[], { rights }: RequestScope): Reply {
+function runsReply(results: readonly (RunState | RunError)[], { rights }: RequestScope): Reply<Runs> {
   return json({
     user: rights?.principal ?? null,
     runs: results.flatMap((each) => ("run" in each ? renderRunDetail(each) : [])),
     errors: results.flatMap((each) => ("run" in each ? [] : each)),
-  } satisfies RunsResponse<object>);
+  });
 }
 
 /** Has no confidential values, and an empty list of tasks. */
-export function renderRunDetail(runState: RunState): object {
+export function renderRunDetail(runState: RunState) {
   const { isSubmission = false, cause, work, end } = runState.run;
   const { cmd, args, docker, ucr, role = "*", cpus, mem, gpus, priority, timeLimitSeconds = null } = work;
   return {

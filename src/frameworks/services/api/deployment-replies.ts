@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { ChangeResult, DeploymentConflict } from "../interfaces.ts";
+import type { DeploymentResult } from "./responses.ts";
 
 const LOCKED =
   "App is locked by one or more deployments. Override with the option '?force=true'. " +
@@ -19,7 +20,7 @@ export function deploymentReply(
   changed: Pick<ChangeResult, "deploymentId" | "version">,
   status = 200,
   headers: Reply["headers"] = {},
-): Reply {
+): Reply<DeploymentResult> {
   const deploymentId = deploymentIdOf(changed);
   return json({ version: changed.version, deploymentId }, status, {
     ...headers,
@@ -31,7 +32,7 @@ export function deploymentHeader(id: string): Readonly<Record<string, string>> {
   return { "Marathon-Deployment-Id": id };
 }
 
-export function changeErrorReply(error: Rejection | DeploymentConflict): Reply {
+export function changeErrorReply(error: Rejection | DeploymentConflict): Reply<never> {
   if (error.kind === "rejected") return errorReply(error);
   if (error.reason !== undefined) return message(409, error.reason);
   return message(409, LOCKED, { deployments: error.deploymentIds.map((id) => ({ id })) });

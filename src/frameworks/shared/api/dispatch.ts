@@ -140,7 +140,7 @@ function forClient(namespaces: Namespaces, rights: Rights | undefined): Namespac
   return isBound ? { ...namespaces, boundPrincipal: principal } : namespaces;
 }
 
-export function notActive(framework: string): Reply {
+export function notActive(framework: string): Reply<never> {
   return message(
     503,
     `The ${framework} framework has not started on the leader yet. If that lasts, tepui doctor shows the cause`,

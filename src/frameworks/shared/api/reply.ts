@@ -1,7 +1,9 @@
 // The response type of handlers, and builders for Marathon's response formats.
 import type { Rejection } from "../definitions/rejection.ts";
 
-export interface Reply {
+/** `Body` is the JSON of a success, for the compiler. An error is a `Reply<never>`. */
+export interface Reply<Body = unknown> {
+  readonly bodyType?: Body;
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly content?: Content;
@@ -13,7 +15,7 @@ export type Content =
   | { readonly kind: "pieces"; readonly type?: string; readonly pieces: Iterable<string> }
   | { readonly kind: "text"; readonly type: string; readonly text: string };
 
-export function json(value: unknown, status = 200, headers: Reply["headers"] = {}): Reply {
+export function json<Body>(value: NoInfer<Body>, status = 200, headers: Reply["headers"] = {}): Reply<Body> {
   return { status, headers, content: { kind: "json", value } };
 }
 
@@ -46,24 +48,28 @@ function* fieldPieces(name: string, value: Iterable<string>): Iterable<string> {
   yield "}";
 }
 
-export function message(status: number, text: string, more: object = {}): Reply {
-  return json({ message: text, ...more }, status);
+export function errorJson(value: object, status: number): Reply<never> {
+  return json<object>(value, status) as Reply<never>;
+}
+
+export function message(status: number, text: string, more: object = {}): Reply<never> {
+  return errorJson({ message: text, ...more }, status);
 }
 
 /** Marathon's 404 for reads. Its 404 for writes has no `details`. */
-export function notFound(text: string): Reply {
+export function notFound(text: string): Reply<never> {
   return message(404, text, { details: [] });
 }
 
 /** The body is well-formed JSON but does not match the schema. */
-export function invalidJson(path: string, error: string): Reply {
+export function invalidJson(path: string, error: string): Reply<never> {
   return message(422, "Invalid JSON", { details: [{ path, errors: [error] }] });
 }
 
-export function notValid(path: string, error: string): Reply {
+export function notValid(path: string, error: string): Reply<never> {
   return message(422, "Object is not valid", { details: [{ path, errors: [error] }] });
 }
 
-export function errorReply({ body, status }: Rejection): Reply {
-  return json(body, status);
+export function errorReply({ body, status }: Rejection): Reply<never> {
+  return errorJson(body, status);
 }

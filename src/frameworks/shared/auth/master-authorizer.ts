@@ -1,7 +1,6 @@
 // Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
 // for the new leader.
-import type { Membership } from "../../../contract/auth/namespaces.ts";
-import type { ServiceRule } from "../../../contract/auth/service-rules.ts";
+import type { Output } from "../../../contract/calls/route-request.ts";
 import { withoutCertificate } from "../../../http/client.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../../sdk/identity.ts";
@@ -9,6 +8,8 @@ import type { Platform } from "../../sdk/platform.ts";
 import { LeaderClient } from "../../sdk/transport/leader-client.ts";
 import { VERDICT_TIMEOUT_MS } from "../api/limits.ts";
 import type { Authorizer } from "./gate.ts";
+
+type Verdict = Output<"POST /tepui/v1/can-i">;
 
 const PATH = "/tepui/v1/can-i";
 
@@ -53,15 +54,7 @@ function parseVerdict(
   expectedName: string | undefined,
 ): Awaited<ReturnType<Authorizer>> {
   if (status !== 200) return { status, isAllowed: false, reason: text };
-  const { name, role, isAllowed, reason, services, memberships, holder } = JSON.parse(text) as {
-    readonly name: unknown;
-    readonly role?: string | null;
-    readonly isAllowed: unknown;
-    readonly reason: unknown;
-    readonly services?: readonly ServiceRule[];
-    readonly memberships?: readonly Membership[];
-    readonly holder?: string;
-  };
+  const { name, role, isAllowed, reason, services, memberships, holder } = JSON.parse(text) as Verdict;
   if (expectedName !== undefined && name !== expectedName && name !== null)
     return {
       status,

@@ -1,5 +1,7 @@
 // The command and container flags of `tepui service run` and `tepui job run`.
+
 import { expect, test } from "vitest";
+import type { ScheduleView } from "../../../../src/cli/client/jobs.ts";
 import { jobCommand } from "../../../../src/cli/commands/job/job.ts";
 import { toJobDefinition } from "../../../../src/cli/commands/job/run.ts";
 import { toWorkloadFields } from "../../../../src/cli/flags/workload-flags.ts";
@@ -26,7 +28,7 @@ test("a job rejects container flags that it does not support", () => {
 
 test("a redefined job keeps its schedules unless new ones are set", () => {
   const runFlags = { ...flags, master: [], instances: 1, priority: 0, timezone: "UTC" };
-  const schedules = [{ id: "default", cron: "0 3 * * *", timezone: "UTC", enabled: true }];
+  const schedules = [{ id: "default", cron: "0 3 * * *", timezone: "UTC", enabled: true }] as ScheduleView[];
   expect(toJobDefinition("a", ["true"], runFlags, { schedules })).toMatchObject({
     schedules,
     run: { cmd: "true" },

@@ -15,10 +15,10 @@ interface Flags extends OperatorFlags {
 /** A drain must also work for an operator who may not read the history. */
 export async function fetchDrainPlan(agentId: string, flags: OperatorFlags): Promise<DrainPlan | undefined> {
   try {
-    const { waits, workloads } = (await queryLeader(
+    const { waits, workloads } = await queryLeader(
       `/tepui/v1/history/drain/${encodeURIComponent(agentId)}`,
       clusterTarget(flags),
-    )) as DrainPlan;
+    );
     return { waits, workloads };
   } catch (error) {
     printNotice(`cannot check where the agent's services would go: ${errorMessage(error)}`);

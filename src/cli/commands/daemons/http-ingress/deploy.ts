@@ -1,4 +1,5 @@
 // `tepui ingress --http`: deploys the HTTP ingress, or changes the settings that the command names.
+
 import { randomBytes } from "node:crypto";
 import { LETS_ENCRYPT } from "../../../../frameworks/services/ingress/http/acme.ts";
 import {
@@ -10,6 +11,7 @@ import {
 import { ingressPod } from "../../../../frameworks/services/ingress/traefik/pod.ts";
 import { secretNameOf } from "../../../../frameworks/shared/tasks/secrets.ts";
 import { fetchCurrentDefinitions } from "../../../../host/definitions/preview.ts";
+import type { PodStatusView } from "../../../../host/definitions/service-types.ts";
 import { launcherCommand } from "../../../../host/launcher.ts";
 import { buildVersion } from "../../../../host/version.ts";
 import { RejectedError } from "../../../client/http.ts";
@@ -80,9 +82,7 @@ async function fetchHostnames(flags: DeployFlags): Promise<readonly string[]> {
 
 /** A service for every agent skips those without room, but a DNS record may lead there. */
 async function reportAgents(client: ServicesClient, { agents }: IngressSettings): Promise<void> {
-  const { instances = [] } = await client.get<{
-    readonly instances?: readonly { readonly agentHostname?: string }[];
-  }>(`/v2/pods${HTTP_INGRESS_ID}::status`);
+  const { instances = [] } = await client.get<PodStatusView>(`/v2/pods${HTTP_INGRESS_ID}::status`);
   const hosts = [...new Set(instances.flatMap(({ agentHostname }) => agentHostname ?? []))].sort();
   const missing = agents?.split(",").find((name) => !hosts.includes(name));
   if (missing !== undefined)

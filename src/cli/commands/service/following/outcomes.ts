@@ -22,7 +22,7 @@ export async function fetchOutcomes(
   { deploymentId, version, service = "" }: SentChange,
 ): Promise<readonly Outcome[]> {
   const query = new URLSearchParams({ deployment: deploymentId, version, service });
-  return (await client.get<{ readonly outcomes: readonly Outcome[] }>(`/v2/outcomes?${query}`)).outcomes;
+  return (await client.get(`/v2/outcomes?${query}`)).outcomes;
 }
 
 /** `failureText`, with the command that helps. */

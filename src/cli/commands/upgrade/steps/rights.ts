@@ -1,14 +1,8 @@
 // The upgrade steps that concern users, tokens and their rights.
+import type { ItemOf } from "../../../../contract/calls/route-request.ts";
 import type { ReleaseStep, Survey } from "../survey.ts";
 
-interface Token {
-  readonly id: string;
-  readonly principal: string;
-  readonly role: string | null;
-  readonly namespace?: string;
-  readonly createdBy?: string;
-  readonly expiresInMs: number | null;
-}
+type Token = ItemOf<"GET /tepui/v1/tokens", "tokens">;
 
 /** The ingress and `tepui pool run` are viewers that read no variables. */
 const BUILT_IN_VIEWER = /^(tepui-ingress|pool-runner\/)/;

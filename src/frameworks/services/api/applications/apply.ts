@@ -1,6 +1,6 @@
 // `POST /v2/releases`: checks the services and jobs of a file as a whole, and starts their release.
 import { pathOfJob } from "../../../../contract/auth/service-rules.ts";
-import type { PartChange, ReleaseRequest } from "../../../../contract/calls/releases.ts";
+import type { PartChange, ReleaseRequest, ReleaseResponse } from "../../../../contract/calls/releases.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../../shared/api/reply.ts";
@@ -55,7 +55,7 @@ interface Checked {
   readonly restart: readonly PathId[];
 }
 
-export async function postRelease(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function postRelease(context: ApiContext, request: ApiRequest): Promise<Reply<ReleaseResponse>> {
   const jobs = await activeJobs(context);
   if (!jobs.ok) return errorReply(jobs.error);
   const checked = await check(context, request, jobs.value);
@@ -64,14 +64,18 @@ export async function postRelease(context: ApiContext, request: ApiRequest): Pro
   if (named.services.length + named.jobs.length > 0)
     return await release(context, request, jobs.value, checked.value);
   // Empty groups have nothing to release.
-  const respond = () => json({ application: ROOT, changes: [] });
+  const respond = () => json<ReleaseResponse>({ application: ROOT, changes: [] });
   return queryFlag(request, "dryRun")
     ? respond()
     : await applyEdit(context, ok(edit), { isScoped: true }, respond);
 }
 
 /** Releases these parts of an application as they are defined, with the current values of their secrets. */
-export async function releaseAgain(context: ApiContext, request: ApiRequest, named: Parts): Promise<Reply> {
+export async function releaseAgain(
+  context: ApiContext,
+  request: ApiRequest,
+  named: Parts,
+): Promise<Reply<ReleaseResponse>> {
   const active = await activeJobs(context);
   if (!active.ok) return errorReply(active.error);
   const { desired } = wholeState(context);
@@ -90,7 +94,7 @@ async function release(
   request: ApiRequest,
   jobs: ReleasedJobs,
   checked: Checked,
-): Promise<Reply> {
+): Promise<Reply<ReleaseResponse>> {
   const state = releaseStateOf(wholeState(context));
   const planned = planRelease(context, state, jobs, checked);
   if (!planned.ok) return errorReply(planned.error);

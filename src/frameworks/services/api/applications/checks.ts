@@ -69,7 +69,11 @@ export interface Submission {
   readonly response: ReleaseResponse;
 }
 
-export async function submit(context: ApiContext, submission: Submission, isDryRun: boolean): Promise<Reply> {
+export async function submit(
+  context: ApiContext,
+  submission: Submission,
+  isDryRun: boolean,
+): Promise<Reply<ReleaseResponse>> {
   const { plan, edit, options, response } = submission;
   const quarantined = context.services.quarantine?.refusalFor(releasesOwnerOf(plan.application));
   if (quarantined !== undefined) throw quarantined;

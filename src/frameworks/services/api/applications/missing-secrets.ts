@@ -19,7 +19,7 @@ export async function refuseMissingSecrets(
   edit: Edit,
   jobs: readonly ReleasedJob[],
   changes: readonly PartChange[],
-): Promise<Reply | undefined> {
+): Promise<Reply<never> | undefined> {
   const { services, rights, secretStore } = context;
   const mayUse = (name: string) => rights?.checkSecret(name) === undefined;
   const uncached = usesOf(context, edit, jobs, changes).filter(

@@ -1,4 +1,5 @@
 // `DELETE /v2/applications/{id}`: starts the removal of an application's services and jobs, and on request of its volumes.
+import type { ReleaseResponse } from "../../../../contract/calls/releases.ts";
 import { ok } from "../../../../kernel/result.ts";
 import { REMEDY_HINT } from "../../../runtime/records/quarantine.ts";
 import { errorReply, type Reply } from "../../../shared/api/reply.ts";
@@ -12,7 +13,10 @@ import { firstDenial } from "../handlers/apply-edit.ts";
 import { activeJobs, checkJobs, jobChanges, submit } from "./checks.ts";
 import { serviceChange, unknownApplication, visibleReleases, wholeState } from "./views.ts";
 
-export async function deleteApplication(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function deleteApplication(
+  context: ApiContext,
+  request: ApiRequest,
+): Promise<Reply<ReleaseResponse>> {
   const application = idParam(request);
   const jobs = await activeJobs(context);
   if (!jobs.ok) return errorReply(jobs.error);

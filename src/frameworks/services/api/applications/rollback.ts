@@ -1,5 +1,6 @@
 // `POST /v2/applications/{id}/rollback`: returns the services, jobs and secrets of an application to an earlier release.
 import { pathOfJob } from "../../../../contract/auth/service-rules.ts";
+import type { ReleaseResponse } from "../../../../contract/calls/releases.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, idParam, queryFlag } from "../../../shared/api/request.ts";
@@ -30,7 +31,10 @@ import { checkLaunches, firstDenial } from "../handlers/apply-edit.ts";
 import { activeJobs, checkJobs, jobChanges, submit } from "./checks.ts";
 import { renderRelease, serviceChange, unknownApplication, visibleReleases, wholeState } from "./views.ts";
 
-export async function rollBackApplication(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function rollBackApplication(
+  context: ApiContext,
+  request: ApiRequest,
+): Promise<Reply<ReleaseResponse>> {
   const application = idParam(request);
   const jobs = await activeJobs(context);
   if (!jobs.ok) return errorReply(jobs.error);
@@ -84,7 +88,7 @@ async function returnRunning(
   running: Release,
   { number: restores }: Release,
   isDryRun: boolean,
-): Promise<Reply> {
+): Promise<Reply<ReleaseResponse>> {
   const { application } = running;
   if (running.kind === "removal") return message(409, `${application} is being removed`);
   const whole = wholeState(context);
@@ -107,7 +111,7 @@ async function restore(
   { state, owners, jobs }: RollbackContext,
   latest: Release,
   rollback: Rollback,
-): Promise<Reply> {
+): Promise<Reply<ReleaseResponse>> {
   const { application } = latest;
   const { target, services, removed } = rollback;
   const restores = target.number;

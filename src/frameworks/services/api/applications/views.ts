@@ -16,6 +16,7 @@ import { ServicePorts } from "../../core/state/service-ports.ts";
 import type { RunSpec, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { toTimestamp } from "../render/timestamp.ts";
+import type { ReplyTo } from "../responses.ts";
 
 export function wholeState({ services }: ApiContext): ServicesState {
   return services.unrestrictedState?.() ?? services.state();
@@ -30,11 +31,11 @@ export function visibleReleases(context: ApiContext, id: PathId): readonly Relea
   return isVisible ? releases : [];
 }
 
-export function unknownApplication(id: PathId): Reply {
+export function unknownApplication(id: PathId): Reply<never> {
   return notFound(`Application '${id}' does not exist`);
 }
 
-export function listApplications(context: ApiContext): Reply {
+export function listApplications(context: ApiContext): ReplyTo<"GET /v2/applications"> {
   const ids = [...(wholeState(context).applications?.keys() ?? [])].sort();
   const applications = ids.flatMap((id) => {
     const releases = visibleReleases(context, id);
@@ -43,7 +44,10 @@ export function listApplications(context: ApiContext): Reply {
   return json({ applications });
 }
 
-export function getApplication(context: ApiContext, request: ApiRequest): Reply {
+export function getApplication(
+  context: ApiContext,
+  request: ApiRequest,
+): ReplyTo<"GET /v2/applications/{id+}"> {
   const id = idParam(request);
   const releases = visibleReleases(context, id);
   if (releases.length === 0) return unknownApplication(id);

@@ -7,7 +7,7 @@ import type { Edit } from "../../definitions/edits/edit.ts";
 const WARNED_FIELDS_MAX = 10;
 const WARNING_CHARACTERS_MAX = 1_000;
 
-export function withWarning(reply: Reply, { ignoredFields }: Edit): Reply {
+export function withWarning<Body>(reply: Reply<Body>, { ignoredFields }: Edit): Reply<Body> {
   const paths = toFieldWarnings(ignoredFields.slice(0, WARNED_FIELDS_MAX)).map(({ path }) => path);
   if (paths.length === 0) return reply;
   const text = paths

@@ -38,13 +38,13 @@ export interface AppliedEdit extends ChangeResult {
 }
 
 /** @param respond builds the response after the change is persisted */
-export async function applyEdit(
+export async function applyEdit<Body>(
   context: ApiContext,
   edit: Result<Edit, Rejection>,
   options: ChangeOptions,
-  respond: (applied: AppliedEdit) => Reply,
+  respond: (applied: AppliedEdit) => Reply<Body>,
   isFinalized = false,
-): Promise<Reply> {
+): Promise<Reply<Body>> {
   const { services, settings, rights } = context;
   if (!edit.ok) return errorReply(edit.error);
   const { ids, change: edited } = edit.value;

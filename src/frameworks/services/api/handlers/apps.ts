@@ -72,7 +72,7 @@ export function appRendererOf({ services, clock }: ApiContext): AppRenderer {
   return new AppRenderer(services.state(), clock.wallMs());
 }
 
-export function unknownApp(id: PathId): Reply {
+export function unknownApp(id: PathId): Reply<never> {
   return notFound(`App '${id}' does not exist`);
 }
 

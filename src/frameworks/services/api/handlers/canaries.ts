@@ -1,12 +1,13 @@
 // `/v2/canaries`, which Marathon does not have: lists the updates that wait for a promotion, and promotes one.
-import { errorReply, json, message, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { errorReply, json, message, notFound } from "../../../shared/api/reply.ts";
 import { type ApiRequest, idParam, queryFlag } from "../../../shared/api/request.ts";
 import { canaryStatusOf } from "../../canary-status.ts";
 import type { ApiContext } from "../context.ts";
 import { deploymentReply } from "../deployment-replies.ts";
 import { instancesOf } from "../render/specs.ts";
+import type { ReplyTo } from "../responses.ts";
 
-export function listCanaries({ services }: ApiContext): Reply {
+export function listCanaries({ services }: ApiContext): ReplyTo<"GET /v2/canaries"> {
   const state = services.state();
   // A deployment is hidden if it also changes services that the client may not view.
   const { deployments } = services.unrestrictedState?.() ?? state;
@@ -20,7 +21,10 @@ export function listCanaries({ services }: ApiContext): Reply {
   return json({ canaries });
 }
 
-export async function promoteCanaries({ services }: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function promoteCanaries(
+  { services }: ApiContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"POST /v2/canaries/{id+}/promote">> {
   const id = idParam(request);
   const promoted = await services.promote(id, { force: queryFlag(request, "force") });
   if (promoted.ok) return deploymentReply(promoted.value);

@@ -9,10 +9,7 @@ import type { Decision } from "../../ingress/http/controller.ts";
 import { NEXT_KEY } from "../../ingress/http/records.ts";
 import type { Snapshot } from "../../ingress/http/snapshot.ts";
 import type { ApiContext } from "../context.ts";
-
-export interface RenewedHosts {
-  readonly hosts: readonly string[];
-}
+import type { IngressResponses } from "./ingress.ts";
 
 const NO_ACME = "The HTTP ingress does not use ACME; an admin can run tepui ingress --http --acme EMAIL";
 
@@ -45,7 +42,7 @@ export async function renewCertificates(context: ApiContext, apiRequest: ApiRequ
       };
     const renewal = { namespace: site.namespace, directory: ingress?.settings.acmeDirectory ?? "", isLeaked };
     const writes = hosts.flatMap((host) => [...requestWrites({ ...renewal, host }, sources.records)]);
-    return { writes, value: json({ hosts } satisfies RenewedHosts, 202) };
+    return { writes, value: json<IngressResponses["POST /v2/ingress/sites/{id+}/renew"]>({ hosts }, 202) };
   });
 }
 

@@ -3,7 +3,12 @@
 
 import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { errorReply, json, notFound, type Reply } from "../../../shared/api/reply.ts";
+import type {
+  AppliedDefinition,
+  DefinitionPreview,
+  StoredDefinition,
+} from "../../../shared/api/definition-responses.ts";
+import { errorJson, errorReply, json, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, idParam, queryFlag } from "../../../shared/api/request.ts";
 import { checkRevision, revisionOf } from "../../../shared/api/revision.ts";
 import { toDetail, toFieldWarnings } from "../../../shared/definitions/field-warnings.ts";
@@ -29,7 +34,7 @@ import { versionHistoryOf } from "../version-history.ts";
 import { applyEdit, checkChange, checkLaunches, conflictOptions, rejectionOfClaims } from "./apply-edit.ts";
 
 /** With `version`, the definition is that of a stored version, and the revision is empty if the service was deleted. */
-export function getServiceDefinition(context: ApiContext, request: ApiRequest): Reply {
+export function getServiceDefinition(context: ApiContext, request: ApiRequest): Reply<StoredDefinition> {
   const id = idParam(request);
   const { desired, versions } = context.services.state();
   const current = desired.specs.get(id);
@@ -69,7 +74,10 @@ function editedFieldsOf(spec: RunSpec): object {
   return fieldsOf(spec.definition.autoscaling === undefined ? spec : withInstanceCount(spec, 0));
 }
 
-export async function postServiceDefinition(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function postServiceDefinition(
+  context: ApiContext,
+  request: ApiRequest,
+): Promise<Reply<AppliedDefinition>> {
   const edit = parseEdit(context, request);
   if (!edit.ok) return errorReply(edit.error);
   if (queryFlag(request, "dryRun")) return await dryRun(context, edit.value);
@@ -113,7 +121,7 @@ export function countFieldsOf(spec: RunSpec | undefined): object {
     : { scaling: spec.definition.scaling };
 }
 
-async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
+async function dryRun(context: ApiContext, edit: Edit): Promise<Reply<DefinitionPreview>> {
   const { services, settings, otherWorkloads } = context;
   const state = services.state();
   const { desired, deployments } = state;
@@ -126,7 +134,7 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
     settings,
     otherWorkloads,
   );
-  if (!next.ok) return json({ ...next.error.body, warnings }, next.error.status);
+  if (!next.ok) return errorJson({ ...next.error.body, warnings }, next.error.status);
   const [before, after] = [desired.specs.get(id), next.value.specs.get(id)];
   if (after === undefined) return notFound(`Service '${id}' does not exist`);
   const needed = addedClaims(desired, next.value);

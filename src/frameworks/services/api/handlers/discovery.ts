@@ -14,6 +14,7 @@ import { withCheckFallbacks } from "../../discovery/traefik-failover.ts";
 import type { ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
+import type { ReplyTo } from "../responses.ts";
 
 export function getTraefikConfiguration(
   { services, settings, ingress }: ApiContext,
@@ -35,7 +36,7 @@ export function listPrometheusTargets({ services }: ApiContext): Reply {
 export function listLabelErrors(
   { services, settings: { namespaces } }: ApiContext,
   { query }: ApiRequest,
-): Reply {
+): ReplyTo<"GET /v2/discovery/errors"> {
   const wanted = query.get("id");
   const apps = appsOf(services.state()).filter(({ id }) => wanted === null || id === wanted);
   const ids = new Set(apps.map(({ id }) => id));
@@ -49,7 +50,10 @@ export function listLabelErrors(
 }
 
 /** For `--dry-run`, which previews the rest of a change on the client. */
-export async function checkClaims({ services, rights }: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function checkClaims(
+  { services, rights }: ApiContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"POST /v2/discovery/claims">> {
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
   const claims = body.value;

@@ -6,10 +6,17 @@ import type { ApiRequest } from "../../../shared/api/request.ts";
 import type { AccountStatus } from "../../ingress/acme/worker.ts";
 import { type IngressStatus, loadedAtOf } from "../../ingress/http/controller.ts";
 import { renderMetrics } from "../../ingress/http/metrics.ts";
-import { PROXY_REPORT } from "../../ingress/http/protocol.ts";
+import { PROXY_REPORT, type SyncResponse } from "../../ingress/http/protocol.ts";
 import { ingressSettingsOf, PROXY_KEY_SECRET } from "../../ingress/http/proxy-spec.ts";
 import type { SiteStatus } from "../../ingress/http/records.ts";
+import type { AccessLogPage } from "../../ingress/traefik/access-log-reader.ts";
 import type { ApiContext } from "../context.ts";
+
+export interface IngressResponses {
+  "GET /v2/ingress/sites": SiteList;
+  "POST /v2/ingress/sites/{id+}/renew": { readonly hosts: readonly string[] };
+  "GET /v2/ingress/access-log/{id+}": AccessLogPage;
+}
 
 export interface SiteList {
   /** The leader's wall time at which the list was current; 0 if the leader has no list yet. */
@@ -28,7 +35,7 @@ export interface SiteList {
 const REPORT = recordType(PROXY_REPORT);
 
 /** The only route that returns private keys. No role suffices for it. */
-export function syncProxy({ ingress }: ApiContext, { body }: ApiRequest): Reply {
+export function syncProxy({ ingress }: ApiContext, { body }: ApiRequest): Reply<SyncResponse> {
   const report = readStored(REPORT, Buffer.from(body).toString());
   if (!report.ok) return message(400, "Expected the report of a proxy");
   const isProxy = ingress?.isProxyKey(report.value.key);
@@ -38,11 +45,11 @@ export function syncProxy({ ingress }: ApiContext, { body }: ApiRequest): Reply 
   return response === undefined ? message(503, "The routes are not loaded yet") : json(response);
 }
 
-export function listSites(context: ApiContext, { query }: ApiRequest): Reply {
+export function listSites(context: ApiContext, { query }: ApiRequest): Reply<SiteList> {
   const { services, ingress } = context;
   const { time = 0, proxies = [], proxyProblems = [], hasProxy = false } = ingress?.status ?? {};
   const ids = query.getAll("id");
-  const list: SiteList = {
+  return json({
     time,
     loadedAt: loadedAtOf(proxies) ?? 0,
     hasIngress: ingressSettingsOf((services.unrestrictedState?.() ?? services.state()).desired) !== undefined,
@@ -52,8 +59,7 @@ export function listSites(context: ApiContext, { query }: ApiRequest): Reply {
     sites: visibleSites(context)
       .filter(([{ id }]) => ids.length === 0 || ids.includes(id))
       .map(([{ id }, status]) => ({ id, ...status })),
-  };
-  return json(list);
+  });
 }
 
 export function getSiteMetrics(context: ApiContext): Reply {

@@ -1,6 +1,6 @@
 // `/v2/members`, which Marathon does not have: lists the members of a service, and restarts or replaces one.
 
-import { errorReply, json, message, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { errorReply, json, message, notFound } from "../../../shared/api/reply.ts";
 import { type ApiRequest, idParam, queryFlag } from "../../../shared/api/request.ts";
 import { agentOfPlace } from "../../../shared/placement/place.ts";
 import { isServing } from "../../core/instances/serving.ts";
@@ -8,45 +8,44 @@ import { byNumber } from "../../core/members/member-spec.ts";
 import { hasMembers } from "../../core/run-spec.ts";
 import { MEMBERS_LABEL, memberNameOf, ownVolumesOf } from "../../definitions/members.ts";
 import type { MemberRequest } from "../../interfaces.ts";
-import type { Instance, Member, ServicesState } from "../../model.ts";
+import type { Instance, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { instancesOf, specOf } from "../render/specs.ts";
+import type { ReplyTo, ServiceMember } from "../responses.ts";
 import { unknownApp } from "./apps.ts";
 
-export interface MemberView extends Pick<Member, "number" | "state"> {
-  readonly service: string;
-  readonly name: string;
-  readonly isReady: boolean;
-  /** Both are null while the member has no task. */
-  readonly taskId: string | null;
-  readonly host: string | null;
-  readonly agentName?: string | undefined;
-  readonly volumes: readonly string[];
-}
-
-export function listAllMembers({ services }: ApiContext): Reply {
+export function listAllMembers({ services }: ApiContext): ReplyTo<"GET /v2/members"> {
   const state = services.state();
   const ids = [...state.desired.specs].flatMap(([id, spec]) => (hasMembers(spec) ? id : []));
   return json({ members: ids.flatMap((id) => viewsOf(state, id)) });
 }
 
-export function listMembers({ services }: ApiContext, request: ApiRequest): Reply {
+export function listMembers({ services }: ApiContext, request: ApiRequest): ReplyTo<"GET /v2/members/{id+}"> {
   const state = services.state();
   const id = idParam(request);
   if (!state.desired.specs.has(id)) return unknownApp(id);
   return json({ members: viewsOf(state, id) });
 }
 
-export function restartMember(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export function restartMember(
+  context: ApiContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"POST /v2/members/{id+}/{number}/restart">> {
   return change(context, request, "restart");
 }
 
-export function replaceMember(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export function replaceMember(
+  context: ApiContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"POST /v2/members/{id+}/{number}/replace">> {
   return change(context, request, "replace");
 }
 
 /** For an app or a pod with persistent volumes. */
-export async function replaceInstance({ services }: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function replaceInstance(
+  { services }: ApiContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"POST /v2/volumes/{id+}/{instance}/replace">> {
   const [id, instanceId = ""] = [idParam(request), request.params.instance];
   const instance = services.state().instances.get(instanceId);
   if (instance?.specId !== id) return notFound(`${id} has no instance ${instanceId}`);
@@ -61,7 +60,7 @@ async function change(
   { services }: ApiContext,
   request: ApiRequest,
   action: MemberRequest["action"],
-): Promise<Reply> {
+): Promise<ReplyTo<"POST /v2/members/{id+}/{number}/restart">> {
   const state = services.state();
   const id = idParam(request);
   const number = request.params.number;
@@ -76,7 +75,7 @@ async function change(
     action,
     force: queryFlag(request, "force"),
   });
-  if (refusal === undefined) return json({ member: viewOf(state, instance) });
+  if (refusal === undefined) return json({ member: viewOf(state, instance) as ServiceMember });
   return typeof refusal === "string" ? message(409, refusal) : errorReply(refusal);
 }
 
@@ -86,11 +85,11 @@ function membersOf(state: ServicesState, id: string): readonly Instance[] {
     .sort(byNumber);
 }
 
-function viewsOf(state: ServicesState, id: string): readonly MemberView[] {
+function viewsOf(state: ServicesState, id: string): readonly ServiceMember[] {
   return membersOf(state, id).flatMap((each) => viewOf(state, each) ?? []);
 }
 
-function viewOf(state: ServicesState, instance: Instance): MemberView | undefined {
+function viewOf(state: ServicesState, instance: Instance): ServiceMember | undefined {
   const { member, specId, condition, tasks, place } = instance;
   const spec = specOf(state, instance);
   if (member === undefined || spec?.kind !== "app") return undefined;

@@ -1,6 +1,6 @@
 // `GET /v2/outcomes`: what has become of the versions that a change has created. Marathon has no such route.
 
-import { json, message, type Reply } from "../../../shared/api/reply.ts";
+import { json, message } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import { rollbackAt } from "../../core/deployments/deployments.ts";
@@ -11,12 +11,13 @@ import { versionOf } from "../../core/run-spec.ts";
 import { instanceIdOf } from "../../core/tasks/find-task.ts";
 import type { Deployment, RunSpec, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
+import type { ReplyTo } from "../responses.ts";
 
 /**
  * `version` and `deployment` come from the response to a change. `service` selects one service, and its desired version if the
  * change has left it as it was.
  */
-export function listOutcomes({ services }: ApiContext, { query }: ApiRequest): Reply {
+export function listOutcomes({ services }: ApiContext, { query }: ApiRequest): ReplyTo<"GET /v2/outcomes"> {
   const [service, version, deploymentId] = ["service", "version", "deployment"].map(
     (name) => query.get(name)?.trim() || undefined,
   );

@@ -19,19 +19,13 @@ import type { CancelOptions, ChangeResult } from "../../interfaces.ts";
 import type { Deployment, RunSpec, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply, deploymentIdOf } from "../deployment-replies.ts";
+import type { ReplyTo, RolledBackService } from "../responses.ts";
 import { removalMessage } from "../version-history.ts";
 import { applyEdit } from "./apply-edit.ts";
 
-export interface RolledBackService {
-  readonly id: PathId;
-  /** Absent, like the count, if the deployment had created the service, so that the rollback deletes it. */
-  readonly restoredVersion?: string;
-  readonly wasHealthy?: boolean;
-  readonly instances?: number;
-  readonly previousInstances: number;
-}
+type RollbackReply = ReplyTo<"POST /v2/rollbacks/{id+}">;
 
-export async function rollBack(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function rollBack(context: ApiContext, request: ApiRequest): Promise<RollbackReply> {
   const { services, rights } = context;
   const id = idParam(request);
   const current = services.state().desired.specs.get(id);
@@ -67,7 +61,7 @@ async function cancel(
   state: ServicesState,
   deployment: Deployment,
   options: CancelOptions,
-): Promise<Reply> {
+): Promise<RollbackReply> {
   const targets = rollbackTargets(state, deployment, options);
   if (targets.size === 0 && options.specId !== undefined) return noOlderVersion(options.specId);
   const canceled = await services.cancelDeployment(deployment.id, options);
@@ -83,7 +77,7 @@ async function restore(
   state: ServicesState,
   target: RunSpec,
   force: boolean,
-): Promise<Reply> {
+): Promise<RollbackReply> {
   const { id } = target.definition;
   // A rollback runs no release step, so it must not be the way in for a version whose step may never have succeeded.
   const isUnproved =
@@ -108,7 +102,7 @@ async function restore(
   );
 }
 
-function noOlderVersion(id: PathId): Reply {
+function noOlderVersion(id: PathId): Reply<never> {
   return message(
     409,
     `${id} has no older version to roll back to; --to selects any that tepui service show lists`,
@@ -119,7 +113,7 @@ function rollbackReply(
   { desired, versions }: ServicesState,
   changed: ChangeResult,
   targets: ReadonlyMap<PathId, RunSpec | undefined>,
-): Reply {
+): RollbackReply {
   const services = [...targets].map(([id, target]): RolledBackService => {
     const [old, spec] = [desired.specs.get(id), changed.desired.specs.get(id)];
     const previousInstances = old === undefined ? 0 : instanceCountOf(old);

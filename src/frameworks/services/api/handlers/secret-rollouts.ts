@@ -15,6 +15,7 @@ import type { ApiContext } from "../context.ts";
 import { changeErrorReply, deploymentIdOf } from "../deployment-replies.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { changeIfReplaceable } from "../guards/replacements.ts";
+import type { ReplyTo } from "../responses.ts";
 import { secretUsers } from "../secret-users.ts";
 import { conflictOptions } from "./apply-edit.ts";
 import { findSecret, secretNotFound, withWritableSecret } from "./secrets.ts";
@@ -23,7 +24,10 @@ import { findSecret, secretNotFound, withWritableSecret } from "./secrets.ts";
 type Started = Partial<Pick<SecretRollout, "releases" | "deployment" | "refused">>;
 
 /** Each application gets a release of its own, so that a refusal or a failure in one leaves the others alone. */
-export function rollOutSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export function rollOutSecret(
+  context: ApiContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"POST /v2/secret-rollouts/{name}">> {
   const name = secretNameOf(request.params.name ?? "");
   return withWritableSecret(context, name, async (store) => {
     const entry = await findSecret(store, name);
@@ -53,7 +57,7 @@ export function rollOutSecret(context: ApiContext, request: ApiRequest): Promise
       ...(deployment && { deployment }),
       updated: users.filter(({ kind, id }) => !refused.some((each) => each.kind === kind && each.id === id)),
       refused,
-    } satisfies SecretRollout);
+    });
   });
 }
 
@@ -64,7 +68,7 @@ function usedSecrets({ services, jobSecrets, rights }: ApiContext): readonly str
   return [...new Set([...secrets.map(secretNameOf), ...jobs.flatMap(({ names }) => names)])];
 }
 
-function unusedReply(name: string, used: readonly string[]): Reply {
+function unusedReply(name: string, used: readonly string[]): Reply<never> {
   const nearest = closestMatch(name, used);
   const hint = nearest === null ? "see tepui secret ls" : `did you mean ${nearest}?`;
   return message(422, `No service or job that you may view uses secret '${name}'; ${hint}`);

@@ -1,6 +1,6 @@
 // /v2/secrets: sets, lists and removes the secrets that services and jobs use. A secret is authorized like the service path of
 // the same name. No route returns a value.
-import type { DestroyedVersions, SecretView } from "../../../../contract/calls/secrets.ts";
+import type { SecretView } from "../../../../contract/calls/secrets.ts";
 import { chargeTo } from "../../../../kernel/declarations/entry.ts";
 import {
   pinOfKey,
@@ -21,12 +21,13 @@ import { json, message, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
 import { SECRET_PREFIX, secretNameOf } from "../../../shared/tasks/secrets.ts";
 import type { ProcessContext } from "../context.ts";
+import type { ReplyTo } from "../responses.ts";
 import { type FindUsers, secretUsers } from "../secret-users.ts";
 
 const NAME_RULE =
   "A secret's name is a path such as shop/db-password, without whitespace, control characters, or '.' and '..' as segments";
 
-export function listSecrets(context: ProcessContext): Promise<Reply> {
+export function listSecrets(context: ProcessContext): Promise<ReplyTo<"GET /v2/secrets">> {
   return withStore(context, async (store) => {
     const { entries, restore } = await store.list(SECRET_PREFIX);
     const replaced = Map.groupBy(await listReplaced(store), ({ name }) => name);
@@ -44,7 +45,10 @@ export function listSecrets(context: ProcessContext): Promise<Reply> {
   });
 }
 
-export async function putSecret(context: ProcessContext, request: ApiRequest): Promise<Reply> {
+export async function putSecret(
+  context: ProcessContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"PUT /v2/secrets/{name}">> {
   const name = secretNameOf(request.params.name ?? "");
   if (name.split("/").some((segment) => /^\.{0,2}$|[\s\p{Cc}]/u.test(segment)))
     return message(422, NAME_RULE);
@@ -72,7 +76,10 @@ export async function putSecret(context: ProcessContext, request: ApiRequest): P
 }
 
 /** The masters destroy its replaced values too. */
-export function deleteSecret(context: ProcessContext, request: ApiRequest): Promise<Reply> {
+export function deleteSecret(
+  context: ProcessContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"DELETE /v2/secrets/{name}">> {
   const name = secretNameOf(request.params.name ?? "");
   return withWritableSecret(context, name, async (store) => {
     if ((await findSecret(store, name)) === undefined) return secretNotFound(name);
@@ -86,7 +93,10 @@ export function deleteSecret(context: ProcessContext, request: ApiRequest): Prom
 }
 
 /** Destroys all replaced values of a secret, or the one that the query names. */
-export function destroyVersions(context: ProcessContext, { params, query }: ApiRequest): Promise<Reply> {
+export function destroyVersions(
+  context: ProcessContext,
+  { params, query }: ApiRequest,
+): Promise<ReplyTo<"DELETE /v2/secret-versions/{name}">> {
   const name = secretNameOf(params.name ?? "");
   const only = query.get("version");
   return withWritableSecret(context, name, async (store) => {
@@ -110,10 +120,7 @@ export function destroyVersions(context: ProcessContext, { params, query }: ApiR
       if (!changed.ok) return refusalReply(changed.error);
     }
     const destroyed = pins.map(({ version }) => version);
-    return json({
-      ...viewOf(name, secretVersionOf(current), secretUsers(context)),
-      destroyed,
-    } satisfies DestroyedVersions);
+    return json({ ...viewOf(name, secretVersionOf(current), secretUsers(context)), destroyed });
   });
 }
 
@@ -136,15 +143,15 @@ function viewOf(name: string, version: number, usersOf: FindUsers | undefined): 
   return { name, version, ...(usersOf && { usedBy: usersOf(name, version) }) };
 }
 
-export function secretNotFound(name: string): Reply {
+export function secretNotFound(name: string): Reply<never> {
   return message(404, `Secret '${name}' does not exist`);
 }
 
-export async function withWritableSecret(
+export async function withWritableSecret<Body>(
   context: ProcessContext,
   name: string,
-  action: (store: KeyStore) => Promise<Reply>,
-): Promise<Reply> {
+  action: (store: KeyStore) => Promise<Reply<Body>>,
+): Promise<Reply<Body>> {
   return context.rights?.mayChange(`/${name}`) === false
     ? message(403, `Permission denied (change_services /${name})`)
     : await withStore(context, action);
@@ -155,7 +162,7 @@ function audited({ rights }: ProcessContext, action: string, name: string): Pick
   return principal === null ? {} : { onBehalfOf: [{ principal, action, about: [`/${name}`] }] };
 }
 
-function refusalReply(error: StoreRejection): Reply {
+function refusalReply(error: StoreRejection): Reply<never> {
   return error.kind === "too-large" ? message(413, error.message) : message(409, "The secret has changed");
 }
 
@@ -163,7 +170,7 @@ function refusalReply(error: StoreRejection): Reply {
 export async function withStore<Value>(
   { secretStore }: ProcessContext,
   action: (store: KeyStore) => Promise<Value>,
-): Promise<Value | Reply> {
+): Promise<Value | Reply<never>> {
   if (secretStore === undefined) return message(501, "This process has no store for secrets");
   try {
     return await action(secretStore);

@@ -1,34 +1,26 @@
 // `/v2/volumes`, which Marathon does not have: lists persistent volumes, and deletes those that no instance uses.
 
-import type { HostRef } from "../../../../kernel/agents/name.ts";
-import { json, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { json, notFound } from "../../../shared/api/reply.ts";
 import { type ApiRequest, idParam } from "../../../shared/api/request.ts";
 import { isWithin } from "../../../shared/definitions/paths.ts";
-import type { PathId } from "../../../shared/definitions/types.ts";
 import { agentOfPlace } from "../../../shared/placement/place.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
 import type { Instance, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
 import { specOf } from "../render/specs.ts";
+import type { ReplyTo, VolumeView } from "../responses.ts";
 
-export interface VolumeView extends HostRef {
-  readonly service: PathId;
-  readonly containerPath: string;
-  readonly persistenceId: string;
-  /** Megabytes. */
-  readonly size: number | undefined;
-  /** `retained` means that its service was deleted or scaled down. */
-  readonly state: "in use" | "retained";
-}
-
-export function listVolumes({ services }: ApiContext): Reply {
+export function listVolumes({ services }: ApiContext): ReplyTo<"GET /v2/volumes"> {
   const state = services.state();
   return json({ volumes: [...state.instances.values()].flatMap((each) => volumeViews(state, each)) });
 }
 
 /** Deletes the retained volumes of a service, or of all services in a group. */
-export async function deleteVolumes({ services }: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function deleteVolumes(
+  { services }: ApiContext,
+  request: ApiRequest,
+): Promise<ReplyTo<"DELETE /v2/volumes/{id+}">> {
   const state = services.state();
   const id = idParam(request);
   const retained = [...state.instances.values()].filter(

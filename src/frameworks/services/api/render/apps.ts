@@ -49,7 +49,7 @@ export class AppRenderer {
     this.#nowMs = nowMs;
   }
 
-  render(app: AppDefinition, parts: ReadonlySet<AppPart>): object {
+  render(app: AppDefinition, parts: ReadonlySet<AppPart>) {
     const state = this.#state;
     const failure = state.lastFailures.get(app.id);
     return {
@@ -67,12 +67,12 @@ export class AppRenderer {
     };
   }
 
-  #counts({ id }: AppDefinition): object {
+  #counts({ id }: AppDefinition) {
     const { staged, running, healthy, unhealthy } = taskCountsOf(this.#state, id);
     return { tasksStaged: staged, tasksRunning: running, tasksHealthy: healthy, tasksUnhealthy: unhealthy };
   }
 
-  #deploymentsOf({ id }: AppDefinition): readonly object[] {
+  #deploymentsOf({ id }: AppDefinition) {
     this.#deployments ??= deploymentsBySpec(this.#state);
     return (this.#deployments.get(id) ?? []).map((deploymentId) => ({ id: deploymentId }));
   }

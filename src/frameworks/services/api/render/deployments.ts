@@ -5,7 +5,7 @@ import { settingsOf } from "../../core/settings/settings.ts";
 import type { Deployment, DeploymentAction, ServicesState } from "../../model.ts";
 import { instancesOf } from "./specs.ts";
 
-export function renderDeployment(state: ServicesState, deployment: Deployment): object {
+export function renderDeployment(state: ServicesState, deployment: Deployment) {
   const { id, version, steps, step } = deployment;
   const actions = steps.flat();
   const held = Object.entries(deployment.held ?? {}).flatMap(([specId, hold]) =>
@@ -29,7 +29,7 @@ export function renderDeployment(state: ServicesState, deployment: Deployment): 
   };
 }
 
-export function renderSteps(steps: Deployment["steps"]): readonly object[] {
+export function renderSteps(steps: Deployment["steps"]) {
   return steps.map((actions) => ({ actions: actions.map(renderAction) }));
 }
 
@@ -56,7 +56,9 @@ export function readinessOf(state: ServicesState, specId: PathId): readonly obje
   );
 }
 
-function renderAction(action: DeploymentAction): object {
+function renderAction(
+  action: DeploymentAction,
+): Pick<DeploymentAction, "action"> & { app?: PathId; pod?: PathId } {
   return { action: action.action, [isPodAction(action) ? "pod" : "app"]: action.specId };
 }
 

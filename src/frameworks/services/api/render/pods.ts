@@ -40,7 +40,7 @@ export function renderPodStatus(
   { state, nowMs }: PodView,
   pod: PodDefinition,
   spec: object = renderPodDefinition(pod),
-): object {
+) {
   const all = instancesOf(state, pod.id);
   const placed = all.filter((instance) => instance.place !== undefined);
   const instances = placed.map((instance) => renderInstanceStatus(state, instance));

@@ -7,7 +7,7 @@ import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 export function renderImageDigests(
   { versions }: ServicesState,
   { id, version }: { readonly id: string; readonly version: string },
-): object {
+) {
   const imageDigests = versions.get(id)?.get(version)?.imagePolicy?.digests;
   return imageDigests === undefined ? {} : { imageDigests };
 }

@@ -14,9 +14,9 @@ const ACTIVE: ReadonlySet<string> = new Set([
 const LAUNCHING: ReadonlySet<Condition> = new Set(["Scheduled", "Provisioned"]);
 
 /** Instances are immutable and load balancers poll all of them, so their rendering is cached. */
-const cache: WeakMap<Instance, readonly object[]> = new WeakMap();
+const cache: WeakMap<Instance, readonly ReturnType<typeof renderTask>[]> = new WeakMap();
 
-export function renderTasks(state: ServicesState, instance: Instance): readonly object[] {
+export function renderTasks(state: ServicesState, instance: Instance) {
   const cached = cache.get(instance);
   if (cached !== undefined) return cached;
   const tasks = instance.place === undefined ? [] : Object.values(instance.tasks);
@@ -25,11 +25,11 @@ export function renderTasks(state: ServicesState, instance: Instance): readonly 
   return all;
 }
 
-export function renderAppTasks(state: ServicesState, appId: string): readonly object[] {
+export function renderAppTasks(state: ServicesState, appId: string) {
   return instancesOf(state, appId).flatMap((instance) => renderTasks(state, instance));
 }
 
-export function renderTask(state: ServicesState, instance: Instance, task: InstanceTask): object {
+export function renderTask(state: ServicesState, instance: Instance, task: InstanceTask) {
   const { id, specId, specVersion, place } = instance;
   const isActive = isActiveTask(instance, task);
   return {
@@ -88,7 +88,7 @@ function resultsOf({ checks, health }: InstanceTask): readonly Health[] {
   return checks.map((each) => each ?? { isHealthy: false, consecutiveFailures: 0 });
 }
 
-function renderHealth(instanceId: string, health: Health): object {
+function renderHealth(instanceId: string, health: Health) {
   return {
     alive: health.isHealthy,
     consecutiveFailures: health.consecutiveFailures,
