@@ -39,8 +39,11 @@ export function releaseField(
   return { release: taskId === undefined ? text : `${text}; tepui logs ${taskId} prints its output` };
 }
 
-function describe({ application, number, kind, outcome, reason, isServed }: Release): string | undefined {
+function describe(release: Release): string | undefined {
+  const { application, number, kind, outcome, reason, isServed, jobs, removedJobs } = release;
   if (outcome === "finished" || outcome === "superseded") return undefined;
+  // Without jobs, the deployment says all that there is to know.
+  if (outcome === undefined && !isServed && jobs.length + removedJobs.length === 0) return undefined;
   const name = `${kind === "removal" ? "the removal" : `release ${number}`} of ${application}`;
   const progress = isServed
     ? "has finished its services, and waits"

@@ -11,12 +11,15 @@ import {
   typeOfKey,
 } from "../../frameworks/runtime/records/codec.ts";
 import { RUNTIME_RECORDS } from "../../frameworks/runtime/records/runtime-records.ts";
+import type { InstanceTask } from "../../frameworks/services/model.ts";
 import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
+import { asId } from "../../kernel/ids.ts";
 import { hidePasswordsInJson } from "../../kernel/volumes/passwords.ts";
-import { findBuiltInStore } from "../../state/built-in/principal.ts";
-import type { ClusterState } from "../../state/model.ts";
+import { findBuiltInStore, isBuiltInFramework } from "../../state/built-in/principal.ts";
+import type { ClusterState, Framework } from "../../state/model.ts";
 import { perRevision } from "../../state/per-revision.ts";
 import { type Store, type StoredEntry, shownValue } from "../../state/stores.ts";
+import { STARTING } from "../workloads/service.ts";
 
 export type { Inflate };
 
@@ -95,11 +98,25 @@ export function instancesBySpec(state: ClusterState, inflate: Inflate): Instance
     (entry) => SPEC_ID.exec(shownValue(entry))?.[1] ?? read(entry)?.specId ?? "",
   );
   entries.delete("");
+  const framework = state.frameworks
+    .values()
+    .find(({ spec }) => spec.name === "marathon" && isBuiltInFramework(state, spec));
   known.bySpec = {
     keys: () => entries.keys(),
-    get: (id) => entries.get(id)?.flatMap((entry) => read(entry) ?? []),
+    get: (id) =>
+      entries
+        .get(id)
+        ?.flatMap((entry) => read(entry) ?? [])
+        .map((instance) => withStart(instance, framework)),
   };
   return known.bySpec;
+}
+
+/** The services write a start only with the first result of its checks, but the masters know of it at once. */
+function withStart(instance: Instance, framework: Framework | undefined): Instance {
+  const isRunning = ({ id }: InstanceTask) => framework?.tasks.get(asId(id))?.state === "TASK_RUNNING";
+  const hasStarted = STARTING.has(instance.condition) && Object.values(instance.tasks).every(isRunning);
+  return hasStarted ? { ...instance, condition: "Running" } : instance;
 }
 
 function readValue(store: string, entry: StoredEntry, inflate: Inflate): unknown {

@@ -90,7 +90,7 @@ function stoppingCauses(instances: readonly Instance[]): readonly Cause[] {
   return count === 0 ? [] : [{ kind: "stopping", count }];
 }
 
-const STARTING: ReadonlySet<string> = new Set(["Provisioned", "Staging", "Starting"]);
+export const STARTING: ReadonlySet<string> = new Set(["Provisioned", "Staging", "Starting"]);
 
 /** Whether the service's deployment is still at an earlier step, such as that of its dependencies, or at a release step. */
 function isInLaterStep(service: ServiceRecords): boolean {

@@ -136,8 +136,9 @@ test.inProcessOnly(
     const next = kim.start("service apply --force -", app("lost", "2", "true"));
     await sleep(300_000);
     expect(await stepsOf("lost")).toEqual(["TASK_UNREACHABLE"]);
-    expect(next.output()).toContain(`tepui agents mark-gone ${host}`);
-    await admin.run(`agents mark-gone ${host}`);
+    const [, remedy = ""] =
+      new RegExp(`may still run on ${host}, .* run tepui (agents mark-gone \\S+)`).exec(next.output()) ?? [];
+    await admin.run(remedy);
     expect(await next.ended).toMatchObject({ code: 0 });
   },
 );

@@ -9,7 +9,8 @@ import type { App, Pod } from "../../../../src/frameworks/services/definitions/t
 export interface Definitions {
   readonly app: App;
   readonly pod: Pod;
-  readonly job: RunSpec;
+  /** The scheduler sets `secretVersions`. */
+  readonly job: Omit<RunSpec, "secretVersions">;
   readonly container: ContainerDefinition & { readonly networks?: readonly string[] };
   readonly task: TaskRequest;
   readonly custom: WaitingTasks;
