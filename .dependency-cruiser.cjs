@@ -14,7 +14,7 @@ const allowedImports = {
   state: ["access", "allocator"],
   master: ["log", "raft", "state", "allocator"],
   debugger: ["log", "raft", "state", "allocator"],
-  explain: ["contract", "state", "allocator", "frameworks"],
+  explain: ["access", "contract", "state", "allocator", "frameworks"],
   history: ["explain", "access", "log", "raft", "state", "allocator", "debugger", "frameworks"],
   api: ["explain", "access", "contract", "http", "state", "master", "allocator"],
   agents: ["access", "contract", "files", "http", "nftables"],

@@ -36,10 +36,9 @@ const EMPTY = json<Record<string, never>>("Empty");
 const SECONDS = z.number().min(0).max(DRAIN_SECONDS_MAX).exactOptional();
 const CONSENT = { keepVolumes: FLAG, stopContainers: FLAG };
 /** The schedule has signed 64-bit nanoseconds. */
-const MILLISECONDS = z
-  .int()
-  .min(0)
-  .max(Number(2n ** 63n / 1_000_000n));
+const SCHEDULE_MS_MAX = Number(2n ** 63n / 1_000_000n);
+const MILLISECONDS = z.int().min(0).max(SCHEDULE_MS_MAX);
+const FROM_1970_TO_2261 = must("be a time from 1970 to 2261");
 const FORWARDING = json<LogForwardingInfo>("LogForwarding");
 
 export const AGENT_ROUTES = {
@@ -129,7 +128,7 @@ export const AGENT_ROUTES = {
     needs: ["update_maintenance_schedules"],
     body: fields("MaintenanceWindowRequest", {
       hosts: list(ID).min(1).max(MACHINES_MAX),
-      startMs: MILLISECONDS,
+      startMs: z.int().min(0, FROM_1970_TO_2261).max(SCHEDULE_MS_MAX, FROM_1970_TO_2261),
       durationMs: MILLISECONDS.optional(),
       drain: fields("WindowDrainRequest", { leadMs: MILLISECONDS, ...CONSENT }).optional(),
     }),

@@ -25,10 +25,12 @@ test("seven of ten change no leader, and the next failure is repaired as quickly
   const [{ host } = { host: "" }] = await runningTasks(admin, "web");
   const lostAt = performance.now();
   await agents.find(({ hostname }) => hostname === host)?.losePower();
-  await until(async () =>
-    expect(await runningTasks(admin, "web")).toMatchObject([
-      { host: expect.not.stringMatching(`^${host}$`) },
-    ]),
+  await until(
+    async () =>
+      expect(await runningTasks(admin, "web")).toMatchObject([
+        { host: expect.not.stringMatching(`^${host}$`) },
+      ]),
+    120_000,
   );
   expect((performance.now() - lostAt) / 1_000).toBeLessThan(MASTER_DEFAULTS.agentReconnectTimeout + 30);
   expect((await admin.run("events")).match(/elected leader/g)).toHaveLength(1);

@@ -76,7 +76,9 @@ test("jobs hang, fail and succeed, and a service crashes, as they did in the log
   const sources = await record(
     { tasks: ({ job, service }) => behaviors[job ?? service ?? ""] },
     async (cluster) => {
-      await cluster.apply([{ ...APP, id: "/web" }, ...jobs.map((id) => ({ id, run: RUN }))], { wait: false });
+      // In one release, the jobs would wait for the crashing service.
+      await cluster.apply(jobs.map((id) => ({ id, run: RUN })));
+      await cluster.apply({ ...APP, id: "/web" }, { wait: false });
       for (const id of jobs) await cluster.startJob(id);
       await cluster.run("5s");
       behaviors["/regressed"] = { runsFor: "10h" };
