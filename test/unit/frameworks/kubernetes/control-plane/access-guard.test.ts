@@ -11,7 +11,7 @@ test("the guard waits through a failover, denies during an outage, and never all
   let [now, connectedFrom, probes] = [0, 0, 0];
   const after = (delayMs: number, action: () => void) => {
     now += delayMs;
-    action();
+    queueMicrotask(action);
     return { cancel: () => undefined };
   };
   const guard = await startAccessGuard({ monotonicMs: () => now, wallMs: () => now, after }, async () => {
