@@ -1,5 +1,4 @@
 // In a large cluster, a change goes at once only to the agents that need it, and no agent uses a backend that has stopped.
-// Guards: nothing.
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   BACKEND_REMOVAL_MS,

@@ -1,5 +1,4 @@
 // What the frameworks ask of the masters while nothing changes.
-// Guards: nothing.
 import { afterEach, expect, it, vi } from "vitest";
 import { SimTransport } from "../../../../src/testkit/machines/sdk-transport.ts";
 import { inCluster } from "./meter.ts";

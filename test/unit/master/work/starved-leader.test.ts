@@ -1,5 +1,4 @@
 // A leader that hardly gets any CPU time creates no further work.
-// Guards: nothing.
 import { expect, it } from "vitest";
 import { LEASE_KEY } from "../../../../src/frameworks/runtime/lease.ts";
 import { inCluster } from "./meter.ts";
