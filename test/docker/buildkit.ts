@@ -17,7 +17,8 @@ export async function pushBuildKitImage({ directory }: Pick<Site, "directory">):
     "buildkit-runc": '#!/bin/sh\nexec /opt/runc "$@"',
     "buildkitd-entrypoint": '#!/bin/sh\nexec buildkitd "$@"',
   };
-  const build = 'install -D "$(type -P runc)" opt/runc; libraries opt/runc';
+  // The runc on the tests' PATH may need a loader that the image lacks.
+  const build = 'install -D "$(PATH=/usr/sbin:/usr/bin type -P runc)" opt/runc; libraries opt/runc';
   await storeStandIns(join(directory, "registry"), [
     { image: DEFAULT_IMAGES.buildKit, programs: own, build },
   ]);
