@@ -1,8 +1,10 @@
 // The user data and the Heat template of `tepui setup`, as cloud-init and Heat read them.
 // Guards: nothing.
+
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { tepui } from "../../support/tepui.ts";
 import { installValidators, validateTemplate, validateUserData } from "./validators.ts";
@@ -101,7 +103,8 @@ test.for([
       ({ properties }) => (properties.rules ?? []) as readonly Readonly<Record<string, unknown>>[],
     );
   const [before, after] = await Promise.all([rulesWith({}), rulesWith({ web_cidr })]);
-  expect(after.slice(before.length)).toMatchObject(
+  expect(after).toHaveLength(before.length + added.length);
+  expect(after.filter((rule) => !before.some((each) => isDeepStrictEqual(each, rule)))).toMatchObject(
     added.map((port) => ({ remote_ip_prefix: web_cidr, port_range_min: port, port_range_max: port })),
   );
 });
