@@ -131,6 +131,8 @@ export class EmulatedAgent {
     else if (frame.kind === "run-tasks") for (const task of frame.tasks) this.#run(frame.framework, task);
     else if (frame.kind === "kill") this.report(frame.taskId, { state: "TASK_KILLED" });
     else if (frame.kind === "acknowledge") this.#acknowledge(frame.taskId, frame.uuid);
+    else if (frame.kind === "admission-query")
+      this.link.send({ kind: "admission-result", id: frame.id, status: "passed", reason: "" });
     else if (frame.kind === "shutdown") fail(frame.message);
   }
 
