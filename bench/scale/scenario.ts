@@ -22,6 +22,8 @@ import {
   WAITING_TASKS_PER_AGENT,
 } from "./workload.ts";
 
+/** The share of the agents that must have a batch task. */
+const SETTLED_SHARE = 0.99;
 /** The network counts as settled after this time without a frame. */
 const QUIET_MS = 2_000;
 /** These are shares of the window. The warm-up keeps the deployment's snapshot and compilation out of the steady state. */
@@ -213,7 +215,8 @@ export class Scenario {
   async #settle(): Promise<void> {
     await this.#setQueueMoving(false);
     await this.#untilDeployed();
-    await this.#untilFleet(({ batch }) => batch >= this.#agents);
+    // The services may have filled a few agents between two batch tasks.
+    await this.#untilFleet(({ batch }) => batch >= SETTLED_SHARE * this.#agents);
     if (this.#agents >= WATCHING_AGENTS_MIN) await sleep(UNWATCHED_DELAY_MS);
     await this.#untilQuiet();
     await this.#phases.until(() => this.#cluster.fleet.call("haveOneTable"));
