@@ -16,7 +16,7 @@ import type {
   RevokedCertificate,
 } from "../../state/model.ts";
 import { TOKEN_SECONDS_MAX } from "../limits.ts";
-import { FLAG, fields, list, type MasterRoutes, must } from "./fields.ts";
+import { FLAG, fields, list, type MasterRoutes, must, onlyFields } from "./fields.ts";
 
 interface Client extends Pick<Principal, "memberships" | "holder"> {
   readonly name: string | null;
@@ -113,7 +113,7 @@ export const ACCESS_ROUTES = {
    * defaults to 90 days, and null means no expiry.
    */
   "POST /tepui/v1/tokens": {
-    body: fields("TokenRequest", {
+    body: onlyFields("TokenRequest", {
       principal: z.string(),
       role: z.string().nullish(),
       seconds: SECONDS.nullable().default(TOKEN_SECONDS_DEFAULT),

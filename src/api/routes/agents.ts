@@ -126,11 +126,11 @@ export const AGENT_ROUTES = {
   /** Set the maintenance window of some hosts. */
   "PUT /tepui/v1/maintenance": {
     needs: ["update_maintenance_schedules"],
-    body: fields("MaintenanceWindowRequest", {
+    body: onlyFields("MaintenanceWindowRequest", {
       hosts: list(ID).min(1).max(MACHINES_MAX),
       startMs: z.int().min(0, FROM_1970_TO_2261).max(SCHEDULE_MS_MAX, FROM_1970_TO_2261),
       durationMs: MILLISECONDS.optional(),
-      drain: fields("WindowDrainRequest", { leadMs: MILLISECONDS, ...CONSENT }).optional(),
+      drain: onlyFields("WindowDrainRequest", { leadMs: MILLISECONDS, ...CONSENT }).optional(),
     }),
   },
   /** Remove hosts from the maintenance schedule. */

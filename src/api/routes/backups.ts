@@ -123,7 +123,7 @@ export const BACKUP_ROUTES = {
   /** Start restoring a volume from a backup. */
   "POST /tepui/v1/volume-restores": {
     ...STATUS,
-    body: fields("VolumeRestoreRequest", {
+    body: onlyFields("VolumeRestoreRequest", {
       at: z.int(must("be a time in milliseconds")).optional(),
       id: z.string().optional(),
       from: z.string().optional(),

@@ -22,7 +22,7 @@ export function fields<Shape extends z.ZodRawShape>(title: string, shape: Shape)
   return z.object(shape).meta({ title });
 }
 
-/** An object whose unknown fields are refused. */
+/** An object whose unknown fields are refused. Use it wherever a mistyped field would grant, delete or move more than the user meant. */
 export function onlyFields<Shape extends z.ZodRawShape>(title: string, shape: Shape) {
   const error = (issue: z.core.$ZodRawIssue) =>
     issue.code === "unrecognized_keys" ? unknownField(issue.keys[0] ?? "", Object.keys(shape)) : undefined;

@@ -3,7 +3,7 @@ import * as z from "zod";
 import { json } from "../../contract/calls/route.ts";
 import type { AddedImage, ImageDetails, ImageInfo, TicketResponse } from "../../contract/images/api.ts";
 import { ARCHIVE_IMAGES_MAX, TICKET_BASES_MAX, TICKET_TAGS_MAX } from "../../contract/images/limits.ts";
-import { FLAG, fields, list, type MasterRoutes, must } from "./fields.ts";
+import { FLAG, fields, list, type MasterRoutes, must, onlyFields } from "./fields.ts";
 
 export interface ImageList {
   readonly images: readonly ImageInfo[];
@@ -98,7 +98,7 @@ export const IMAGE_ROUTES = {
   /** Remove unused cluster images. */
   "POST /tepui/v1/images/prune": {
     query: SCOPE,
-    body: fields("ImagePruneRequest", { all: FLAG, only: NAMES.optional() }),
+    body: onlyFields("ImagePruneRequest", { all: FLAG, only: NAMES.optional() }),
     response: json<ImageList>(),
   },
 } as const satisfies MasterRoutes;

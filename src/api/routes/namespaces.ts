@@ -1,8 +1,10 @@
 // The routes for namespaces and their members.
+
 import * as z from "zod";
 import { MEMBER_ROLES } from "../../access/namespaces.ts";
 import { json } from "../../contract/calls/route.ts";
 import type { NamespaceChanges, NamespaceInfo } from "../../contract/namespace-listing.ts";
+import { findResourceMistake } from "../../contract/resource-names.ts";
 import type { RemainsListing } from "../../kernel/declarations/remains.ts";
 import { FLAG, list, type MasterRoutes, onlyFields } from "./fields.ts";
 
@@ -14,7 +16,16 @@ export interface NamespaceList {
 }
 
 const ROLE = z.enum(MEMBER_ROLES);
-const AMOUNTS = z.record(z.string(), z.number()).nullish();
+/** A limit on a mistyped resource would limit nothing. */
+const AMOUNTS = z
+  .record(z.string(), z.number())
+  .superRefine((amounts, context) => {
+    for (const name of Object.keys(amounts)) {
+      const message = findResourceMistake({ name, type: "SCALAR" });
+      if (message !== null) return context.addIssue({ code: "custom", message });
+    }
+  })
+  .nullish();
 /** src/access validates the policy and the bindings. */
 const SETTINGS = {
   policy: z.custom<NamespaceChanges["policy"]>().optional(),

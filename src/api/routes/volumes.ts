@@ -9,7 +9,7 @@ import {
   type VolumeMovePlan,
 } from "../../contract/named-volumes.ts";
 import { CEPH_MONITORS_MAX } from "../ceph/limits.ts";
-import { FLAG, fields, list, type MasterRoutes, must } from "./fields.ts";
+import { FLAG, fields, list, type MasterRoutes, must, onlyFields } from "./fields.ts";
 
 export const OWNER = { owner: "The principal that owns the volume. Default: the client's." };
 export const NAMED = { required: { name: "`NAME` or `SCOPE/NAME`." }, query: OWNER };
@@ -101,7 +101,7 @@ export const VOLUME_ROUTES = {
    */
   "POST /tepui/v1/volumes/move": {
     ...NAMED,
-    body: fields("NamedVolumeMoveRequest", { agent: AGENT, dryRun: FLAG, force: FLAG }),
+    body: onlyFields("NamedVolumeMoveRequest", { agent: AGENT, dryRun: FLAG, force: FLAG }),
     response: json<VolumeMovePlan>("NamedVolumeMove"),
     statuses: { 404: "No such volume or agent.", 409: "The volume cannot move there." },
   },

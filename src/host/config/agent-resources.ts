@@ -7,10 +7,10 @@ import { resourcesFromWire, resourcesToWire } from "../../api/convert/resources.
 import { decodeJson } from "../../contract/codec/codec.ts";
 import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
 import { messageTypes } from "../../contract/message-types.ts";
+import { findResourceMistake } from "../../contract/resource-names.ts";
 import type { Attribute, Resource } from "../../contract/types.ts";
 import { POOL_ATTRIBUTE } from "../../kernel/agents/pools.ts";
 import type { Result } from "../../kernel/result.ts";
-import { findResourceMistake } from "./resource-names.ts";
 
 /** @throws Error if `--resources` is invalid */
 export function agentResources(machine: DetectedMachine, configured: string | null): readonly Resource[] {

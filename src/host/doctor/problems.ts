@@ -91,7 +91,7 @@ const UNSCHEDULED = finding("backups", "warning", "no master has scheduled backu
 });
 
 function toFinding(check: Check, { severity, text }: ListedProblem, remedy?: Remedy): Finding {
-  const message = text.charAt(0).toLowerCase() + text.slice(1).replace(/\.$/, "");
+  const message = text.replace(/^[A-Z](?![A-Z])/, (letter) => letter.toLowerCase()).replace(/\.$/, "");
   return finding(check, severity === "critical" ? "failure" : "warning", message, remedy);
 }
 

@@ -183,7 +183,7 @@ export function RunTable({ history }: { readonly history: readonly Run[] }) {
             </td>
             <td className="wrapped">
               <StateLabel name={state} />
-              {message !== null && <span className="muted"> {message}</span>}
+              {message !== null && <span className="muted"> {message.replace(`${state} `, "")}</span>}
             </td>
             {COUNTS.map(([name]) => (
               <td key={name} className="number">

@@ -18,6 +18,17 @@ test.each(VALIDATED)("%s refuses a body that is no JSON object", (_name, route) 
     expect(readJson(route as object, text)).toEqual({ ok: false, error: "The body must be a JSON object" });
 });
 
+test.each<[RouteName, object, string]>([
+  ["POST /tepui/v1/tokens", { principal: "ci", role: "admin", namspace: "shop" }, "namspace"],
+  ["POST /tepui/v1/volumes/move", { dry_run: true }, "dry_run"],
+  ["POST /tepui/v1/volume-restores", { time: 1 }, "time"],
+  ["POST /tepui/v1/images/prune", { all: true, names: [] }, "names"],
+  ["PUT /tepui/v1/maintenance", { hosts: ["a"], startMs: 1, duration: 1 }, "duration"],
+  ["POST /tepui/v1/namespaces", { name: "shop", limits: { cpus: 1, memory: 100 } }, 'did you mean "mem"'],
+])("%s refuses a mistyped field, without which it would do more", (name, body, text) => {
+  expect(parseBody(name, body)).toEqual({ ok: false, error: expect.stringContaining(text) });
+});
+
 const TASK = { frameworkId: "f", taskId: "t" };
 
 test.each<[RouteName, object, string]>([
