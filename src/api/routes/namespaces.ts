@@ -4,7 +4,7 @@ import * as z from "zod";
 import { MEMBER_ROLES } from "../../access/namespaces.ts";
 import { json } from "../../contract/calls/route.ts";
 import type { NamespaceChanges, NamespaceInfo } from "../../contract/namespace-listing.ts";
-import { findResourceMistake } from "../../contract/resource-names.ts";
+import { findResourceMistake } from "../../contract/schema/resource-names.ts";
 import type { RemainsListing } from "../../kernel/declarations/remains.ts";
 import { FLAG, list, type MasterRoutes, onlyFields } from "./fields.ts";
 

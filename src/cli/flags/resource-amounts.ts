@@ -1,7 +1,7 @@
 // Parses and formats resource amounts such as `cpus:2;mem:1024`.
 import { InvalidArgumentError } from "commander";
 import { parseResources } from "../../allocator/resources/text.ts";
-import { findResourceMistake } from "../../contract/resource-names.ts";
+import { findResourceMistake } from "../../contract/schema/resource-names.ts";
 import { argumentOf } from "./common-settings.ts";
 
 /** Keyed by resource name. `mem` and `disk` are in MB. */

@@ -7,7 +7,7 @@ import { resourcesFromWire, resourcesToWire } from "../../api/convert/resources.
 import { decodeJson } from "../../contract/codec/codec.ts";
 import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import { findResourceMistake } from "../../contract/resource-names.ts";
+import { findResourceMistake } from "../../contract/schema/resource-names.ts";
 import type { Attribute, Resource } from "../../contract/types.ts";
 import { POOL_ATTRIBUTE } from "../../kernel/agents/pools.ts";
 import type { Result } from "../../kernel/result.ts";

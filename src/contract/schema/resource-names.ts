@@ -1,7 +1,7 @@
 // Detects typos in an agent's resource names. A misspelled standard name would define a custom resource that no
 // framework uses, while the whole machine is offered under the correct name. Names unlike any standard name
 // (`licenses`) are accepted.
-import type { Resource } from "./types.ts";
+import type { Resource } from "../types.ts";
 
 /** The standard resources, each with its type and an example. */
 const STANDARD_RESOURCES: ReadonlyMap<string, { readonly type: Resource["type"]; readonly example: string }> =
