@@ -39,7 +39,8 @@ export function ServicePage({ id }: { readonly id: string }) {
         ))}
         <DeploymentFailure service={data} />
         <FailedRelease id={id} />
-        <DiagnosisNotices name={id} />
+        {/* A new version outdates the comparison with the last instance that worked. */}
+        <DiagnosisNotices key={data.version} name={id} />
         <div className="cards">
           <Definition service={data} />
           <DefinitionDetails id={id} />
