@@ -176,7 +176,9 @@ module.exports = {
       severity: "error",
       comment: "The services must not reach jobs, Docker or the master's state through an explanation.",
       from: { path: "^src/(frameworks|explain/(causes|workloads))/" },
-      to: { path: "^src/(state/|allocator/|explain/(health/|queue/|cluster/|stores/|problems/|workloads/(job|container)\\.ts$))" },
+      to: {
+        path: "^src/(state/|allocator/|explain/(health/|queue/|cluster/|stores/|problems/|workloads/(job|container)\\.ts$))",
+      },
     },
     {
       name: "the-api-explains-only-the-cluster",
