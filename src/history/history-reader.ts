@@ -49,7 +49,7 @@ export interface LogSlice {
   readonly entries: readonly Entry[];
 }
 
-interface EventSearchResult {
+export interface EventSearchResult {
   readonly events: readonly FormattedEvent[];
   readonly searchedFrom: number;
 }

@@ -28,12 +28,12 @@ export interface Identity extends Client, Partial<WebUiContext> {
   readonly serviceRules?: ServiceRules;
 }
 
-interface PermissionResult extends Client, Decision {
+export interface PermissionResult extends Client, Decision {
   readonly permission: string;
   readonly subject: AclObject;
 }
 
-interface SingleSignOn {
+export interface SingleSignOn {
   readonly issuer: string;
   readonly client_id: string;
   readonly client_secret: string | undefined;

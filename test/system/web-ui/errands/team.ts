@@ -72,14 +72,14 @@ async function secrets(site: ErrandSite): Promise<void> {
   const page = await site.open("lee");
   await follow(page, "Secrets and tokens");
   await page.getByRole("textbox", { name: "Name" }).fill("../shop/key");
-  await page.getByLabel("Value").fill(`${KEY}\n`);
+  await page.getByLabel("Value", { exact: true }).fill(`${KEY}\n`);
   await press(page, "Set secret");
   await page.getByText(/A secret's name is a path|Permission denied/).waitFor();
   await page.getByRole("textbox", { name: "Name" }).fill(` /bank/${MARKUP} `);
   await press(page, "Set secret");
   await page.getByText(`Secret bank/${MARKUP} is set`).waitFor();
   await row(page, `bank/${MARKUP}`).waitFor();
-  assert.equal(await page.getByLabel("Value").inputValue(), "");
+  assert.equal(await page.getByLabel("Value", { exact: true }).inputValue(), "");
   await assertUsable(page);
   const print = `tepui run --name reveal --image busybox --env-secret 'KEY=${MARKUP}' -- 'echo "[$KEY]"'`;
   assert.match(await site.as("lee", print), /\[first line\n.*sécond line\]/);
@@ -90,7 +90,7 @@ async function secrets(site: ErrandSite): Promise<void> {
   ]);
   for (const other of [kim, viewer]) {
     await other.getByText("Only a namespace's developers and admins see its secrets.").waitFor();
-    assert.equal(await other.getByLabel("Value").count(), 0);
+    assert.equal(await other.getByLabel("Value", { exact: true }).count(), 0);
   }
   await confirmInRow(page, `bank/${MARKUP}`, "Delete");
   assert.doesNotMatch(await site.as("lee", "tepui secret ls"), /<i>/);

@@ -3,6 +3,9 @@
 // Guards: nothing.
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
+import { type Features, PRESETS } from "../../../simulations/worlds/workloads/features.ts";
+import { workloadsSwarm } from "../../../simulations/worlds/workloads/options.ts";
+import { WorkloadsWorld } from "../../../simulations/worlds/workloads/world.ts";
 import type { RunDetail } from "../../../src/cli/client/runs.ts";
 import { detailsTable } from "../../../src/cli/commands/job/list-show.ts";
 import { servicesTable } from "../../../src/cli/commands/service/list-show.ts";
@@ -23,9 +26,6 @@ import { isDeepEqual } from "../../../src/kernel/deep-equal.ts";
 import { between, seededRandom } from "../../../src/kernel/random.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { ServicesMachine } from "../../../src/testkit/built-ins/services-machine.ts";
-import { type Features, PRESETS } from "./features.ts";
-import { workloadsSwarm } from "./options.ts";
-import { WorkloadsWorld } from "./world.ts";
 
 const TICKS = 5_000;
 /** A framework decides before the masters have committed, so a verdict counts only if it has lasted for this long. */
