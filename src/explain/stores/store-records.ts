@@ -115,7 +115,8 @@ export function instancesBySpec(state: ClusterState, inflate: Inflate): Instance
 /** The services write a start only with the first result of its checks, but the masters know of it at once. */
 function withStart(instance: Instance, framework: Framework | undefined): Instance {
   const isRunning = ({ id }: InstanceTask) => framework?.tasks.get(asId(id))?.state === "TASK_RUNNING";
-  const hasStarted = STARTING.has(instance.condition) && Object.values(instance.tasks).every(isRunning);
+  const tasks = Object.values(instance.tasks);
+  const hasStarted = STARTING.has(instance.condition) && tasks.length > 0 && tasks.every(isRunning);
   return hasStarted ? { ...instance, condition: "Running" } : instance;
 }
 
