@@ -9,7 +9,10 @@ import { code, fenced, fileName, item, list, type Pages, page, row, table } from
 const SHARED_MIN = 5;
 const SHARED_LINK = "[Shared options](../cli.md#shared-options)";
 
-const CONVENTIONS = `An option's environment variable is \`TEPUI_\` and its name in capitals, with \`_\` for \`-\`, unless its description
+const CONVENTIONS = `A command takes its arguments in the listed order. \`<name>\` is required, \`[name]\` is optional, and dots mean
+that the argument can be repeated.
+
+An option's environment variable is \`TEPUI_\` and its name in capitals, with \`_\` for \`-\`, unless its description
 names another, or its command lists it under "No variables". A group's name can be singular or plural, and the subcommands \`ls\`, \`show\` and \`rm\` have
 [synonyms](../guides/using-the-cli.md#list-show-and-remove).`;
 
@@ -109,19 +112,24 @@ function commandSection(
   const options = visibleOptions(command).filter((option) => !stated.includes(optionItem(option)));
   const flagsOnly = visibleOptions(command).filter(({ envVar }) => envVar === undefined);
   const byPlace = Map.groupBy(options, (option) => places.get(optionItem(option)));
-  const own = [
-    ...command.registeredArguments.map(argumentItem),
-    ...(byPlace.get(command) ?? []).map(optionItem),
-  ];
+  const ownArguments = command.registeredArguments.filter((each) => !stated.includes(argumentItem(each)));
   return [
     ...intro,
-    command.usage() === "[options]" ? "" : fenced("text", `tepui ${path} ${command.usage()}`),
-    list(own.filter((text) => !stated.includes(text))),
+    usageOf(command, ownArguments),
+    list([...ownArguments.map(argumentItem), ...(byPlace.get(command) ?? []).map(optionItem)]),
     ...[...byPlace].map(([place, each]) => (place === command ? "" : optionsElsewhere(place, each))),
     flagsOnly.length === 0 ? "" : `No variables: ${flagsOf(flagsOnly)}.`,
     fenced("text", helpNotes(command)),
     fenced("sh", examplesOf(command)),
   ];
+}
+
+/** The usual synopsis only repeats the heading and the list of arguments. */
+function usageOf(command: Command, listed: readonly Argument[]): string {
+  const terms = command.registeredArguments.map(argumentTerm);
+  if (command.usage() !== ["[options]", ...terms].join(" "))
+    return fenced("text", `tepui ${commandPath(command)} ${command.usage()}`);
+  return listed.length === terms.length ? "" : `Arguments: ${code(terms.join(" "))}.`;
 }
 
 /** Starts with the arguments that mean the same in several subcommands, and the shared options that all of them have. */
@@ -134,7 +142,7 @@ function subcommandSections(
   const all = leaves(group);
   const byName = Map.groupBy(
     all.flatMap((each) => each.registeredArguments),
-    (argument) => argument.name(),
+    argumentTerm,
   );
   const repeated = [...byName.values()]
     .map((same) => same.map(argumentItem))
@@ -153,10 +161,14 @@ function subcommandSections(
   ];
 }
 
-/** The comment of a command's only example repeats its description. Without an option, the example repeats its usage too. */
+/**
+ * The comment of a command's only example repeats its description. Without an option, the example repeats its usage too,
+ * and so does any example that is just the command.
+ */
 function examplesOf(command: Command): string {
   const examples = examplesFor(command);
-  if (examples.length > 1) return formatExamples(examples);
+  if (examples.length > 1)
+    return formatExamples(examples.filter(([, line]) => line !== `tepui ${commandPath(command)}`));
   return examples.map(([, line]) => line).find((line) => /[|<>]| -/.test(line)) ?? "";
 }
 
@@ -193,8 +205,13 @@ function visibleOptions(command: Command): readonly Option[] {
   return command.options.filter(({ hidden }) => !hidden);
 }
 
+function argumentTerm(argument: Argument): string {
+  const name = `${argument.name()}${argument.variadic ? "..." : ""}`;
+  return argument.required ? `<${name}>` : `[${name}]`;
+}
+
 function argumentItem(argument: Argument): string {
-  return item(code(argument.name()), sentence(argument.description) + choices(argument));
+  return item(code(argumentTerm(argument)), sentence(argument.description) + choices(argument));
 }
 
 function optionItem(option: Option): string {

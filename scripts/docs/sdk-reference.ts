@@ -40,11 +40,8 @@ const SUBJECTS: readonly Subject[] = [
   { title: "Simulation", module: "tepui/simulation" },
 ];
 
-const KINDS = [
-  ["Classes", ts.SymbolFlags.Class],
-  ["Functions and constants", ts.SymbolFlags.Value],
-  ["Types", ts.SymbolFlags.Type],
-] as const;
+/** A page has its classes first, then its functions and constants, and then its types. */
+const KINDS = [ts.SymbolFlags.Class, ts.SymbolFlags.Value, ts.SymbolFlags.Type];
 
 const INTRO = `The \`tepui\` package has these entry points: \`tepui/sdk\` for [writing a framework](../guides/writing-a-framework.md),
 \`tepui/sdk/agent\` for the files, streams and processes of its running containers,
@@ -158,19 +155,15 @@ function subjectOf(symbol: ts.Symbol, module: string): Subject | undefined {
 }
 
 function subjectPage(context: Context, subject: Subject, exports: readonly Export[]): string {
-  const groups = KINDS.map((kind) => ({
-    title: kind[0],
-    items: exports.filter(({ symbol }) => KINDS.find(([, flags]) => symbol.flags & flags) === kind),
-  })).filter(({ items }) => items.length > 0);
+  const rank = ({ symbol }: Export): number => KINDS.findIndex((flags) => symbol.flags & flags);
   return page([
     `# SDK: ${subject.title}`,
-    `Import these names from ${code(subject.module)}. The [SDK reference](../sdk.md) lists all others.`,
-    list(groups.map(({ title, items }) => `${title}: ${links(items)}`)),
-    ...groups.flatMap(({ items }) => items.flatMap((each) => exportSection(context, each))),
+    `Import these names from ${code(subject.module)}. The [SDK reference](../sdk.md) has the index.`,
+    ...exports.toSorted((a, b) => rank(a) - rank(b)).flatMap((each) => exportSection(context, each)),
   ]);
 }
 
-function links(exports: readonly Export[], path = ""): string {
+function links(exports: readonly Export[], path: string): string {
   return exports.map(({ name }) => `[${code(name)}](${path}#${name.toLowerCase()})`).join(", ");
 }
 

@@ -198,7 +198,11 @@ export function servers(schemas: Schemas): readonly Server[] {
     ],
   ]);
   const dns = documentedGroups(dnsRoutes(), [
-    ["DNS", "Compatible with the HTTP API of Mesos-DNS.", DNS_DOCS],
+    [
+      "DNS",
+      "Compatible with the HTTP API of Mesos-DNS. If the masters require authentication for reads, this port refuses `/v1/config`, `/v1/enumerate` and `/v1/axfr`. Request those below `/tepui/v1/dns` on a master's API.",
+      DNS_DOCS,
+    ],
   ]);
   return [
     { name: "master", port: DEFAULT_PORTS.api, aliasPrefix: "/master", groups: master },
