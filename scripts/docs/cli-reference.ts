@@ -10,7 +10,7 @@ const SHARED_MIN = 5;
 const SHARED_LINK = "[Shared options](../cli.md#shared-options)";
 
 const CONVENTIONS = `A command takes its arguments in the listed order. \`<name>\` is required, \`[name]\` is optional, and dots mean
-that the argument can be repeated.
+that the argument can be repeated. The options that are listed for a group apply to all its subcommands.
 
 An option's environment variable is \`TEPUI_\` and its name in capitals, with \`_\` for \`-\`, unless its description
 names another, or its command lists it under "No variables". A group's name can be singular or plural, and the subcommands \`ls\`, \`show\` and \`rm\` have
@@ -19,7 +19,7 @@ names another, or its command lists it under "No variables". A group's name can 
 /** The synonyms that `CONVENTIONS` covers. */
 const USUAL_SYNONYMS = "ls list show inspect describe get info status rm remove delete".split(" ");
 
-/** Maps the description of each option to the only place that has it: a command, or else the overview. */
+/** Maps the description of each option to the only place that has it: a command or a group, or else the overview. */
 type Places = ReadonlyMap<string, Command | undefined>;
 
 /** These pages divide the large groups of `tepui help --all`. Every other command is on the page of its group. */
@@ -40,8 +40,8 @@ export async function cliReference(): Promise<Pages> {
   const program = await createProgram(COMMANDS);
   const shared = sharedOptions(program);
   const places = new Map<string, Command | undefined>(shared.map((text) => [text, undefined]));
-  for (const command of leaves(program))
-    for (const option of visibleOptions(command)) places.getOrInsert(optionItem(option), command);
+  for (const command of descendants(program))
+    for (const option of commonOptions(command)) places.getOrInsert(optionItem(option), command);
   const subjects = [...Map.groupBy(program.commands, subjectOf)].map(([title, commands]) => ({
     title,
     commands,
@@ -70,16 +70,28 @@ function subjectOf(command: Command): string {
 }
 
 function subjectPage(title: string, commands: readonly Command[], places: Places): string {
+  const groups = commands.filter((command) => command.commands.length > 0);
   return page([
     `# CLI: ${title}`,
-    "The [CLI reference](../cli.md) explains the environment variables and the shared options.",
-    list(commands.map((command) => [links([command]), links(command.commands)].filter(Boolean).join(": "))),
+    "The [CLI reference](../cli.md) explains the notation and the environment variables.",
+    list(groups.map((group) => `${links([group])}: ${links(group.commands)}`)),
     ...commands.flatMap((command) => commandSection(command, places, "##")),
   ]);
 }
 
 function leaves(command: Command): readonly Command[] {
   return command.commands.length === 0 ? [command] : command.commands.flatMap(leaves);
+}
+
+/** A group comes before its subcommands. */
+function descendants(command: Command): readonly Command[] {
+  return command.commands.flatMap((child) => [child, ...descendants(child)]);
+}
+
+/** The options of a command, or those that all subcommands of a group have. */
+function commonOptions(command: Command): readonly Option[] {
+  const [first = [], ...others] = leaves(command).map(visibleOptions);
+  return first.filter((option) => others.every((each) => each.map(optionItem).includes(optionItem(option))));
 }
 
 /** Only the most common variant of a flag is shared, so that a reference to the flag is unambiguous. */
@@ -112,7 +124,9 @@ function commandSection(
   const options = visibleOptions(command).filter((option) => !stated.includes(optionItem(option)));
   const flagsOnly = visibleOptions(command).filter(({ envVar }) => envVar === undefined);
   const byPlace = Map.groupBy(options, (option) => places.get(optionItem(option)));
-  const ownArguments = command.registeredArguments.filter((each) => !stated.includes(argumentItem(each)));
+  const ownArguments = command.registeredArguments.filter(
+    (each) => !stated.includes(groupArgumentItem(each)),
+  );
   return [
     ...intro,
     usageOf(command, ownArguments),
@@ -132,7 +146,7 @@ function usageOf(command: Command, listed: readonly Argument[]): string {
   return listed.length === terms.length ? "" : `Arguments: ${code(terms.join(" "))}.`;
 }
 
-/** Starts with the arguments that mean the same in several subcommands, and the shared options that all of them have. */
+/** Starts with the arguments that mean the same in several subcommands, and the options that all of them have. */
 function subcommandSections(
   group: Command,
   places: Places,
@@ -142,34 +156,35 @@ function subcommandSections(
   const all = leaves(group);
   const byName = Map.groupBy(
     all.flatMap((each) => each.registeredArguments),
-    argumentTerm,
+    (argument) => argument.name(),
   );
   const repeated = [...byName.values()]
-    .map((same) => same.map(argumentItem))
+    .map((same) => same.map(groupArgumentItem))
     .flatMap((texts) => (texts.length > 1 && new Set(texts).size === 1 ? texts.slice(0, 1) : []))
     .filter((text) => !stated.includes(text));
-  const common = visibleOptions(all[0] ?? group).filter((option) => {
-    const text = optionItem(option);
-    const isEverywhere = all.every((each) => visibleOptions(each).map(optionItem).includes(text));
-    return isEverywhere && places.get(text) === undefined && !stated.includes(text);
-  });
+  const common = commonOptions(group).filter((option) => !stated.includes(optionItem(option)));
+  const byPlace = Map.groupBy(common, (option) => places.get(optionItem(option)));
   const nowStated = [...stated, ...repeated, ...common.map(optionItem)];
   return [
-    common.length === 0 ? "" : `${SHARED_LINK} of all its subcommands: ${flagsOf(common)}.`,
-    list(repeated),
+    list([...repeated, ...(byPlace.get(group) ?? []).map(optionItem)]),
+    ...[...byPlace].map(([place, each]) => (place === group ? "" : optionsElsewhere(place, each))),
     ...group.commands.flatMap((child) => commandSection(child, places, heading, nowStated)),
   ];
 }
 
-/**
- * The comment of a command's only example repeats its description. Without an option, the example repeats its usage too,
- * and so does any example that is just the command.
- */
+/** The comment of a command's only example repeats its description. */
 function examplesOf(command: Command): string {
-  const examples = examplesFor(command);
-  if (examples.length > 1)
-    return formatExamples(examples.filter(([, line]) => line !== `tepui ${commandPath(command)}`));
-  return examples.map(([, line]) => line).find((line) => /[|<>]| -/.test(line)) ?? "";
+  const all = examplesFor(command);
+  const shown = all.filter(([, line]) => !repeatsUsage(command, line));
+  return all.length > 1 ? formatExamples(shown) : (shown[0]?.[1] ?? "");
+}
+
+/** An example with only one name and options without a value shows nothing that the lists above it do not. */
+function repeatsUsage(command: Command, line: string): boolean {
+  const switches = command.options.filter(({ required, optional }) => !required && !optional);
+  const flags = switches.flatMap(({ short, long }) => [short, long]);
+  const rest = line.replace(`tepui ${commandPath(command)}`, "").split(" ");
+  return /^[\w/-]*$/.test(rest.filter((word) => word !== "" && !flags.includes(word)).join(" "));
 }
 
 function isUsualSynonym(command: Command, alias: string): boolean {
@@ -212,6 +227,11 @@ function argumentTerm(argument: Argument): string {
 
 function argumentItem(argument: Argument): string {
   return item(code(argumentTerm(argument)), sentence(argument.description) + choices(argument));
+}
+
+/** Omits the brackets, because subcommands differ in whether they require or repeat the argument. */
+function groupArgumentItem(argument: Argument): string {
+  return argumentItem(argument).replace(argumentTerm(argument), argument.name());
 }
 
 function optionItem(option: Option): string {
