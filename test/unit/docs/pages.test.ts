@@ -6,7 +6,6 @@ import { expect, test } from "vitest";
 import { INDEX, linkedFiles, summaryOf } from "../../../scripts/docs/site/summary.ts";
 import { allLimits } from "../../../scripts/limits.ts";
 import { currentPage, pageWithLimits } from "../../../scripts/limits-table.ts";
-import { COMMANDS } from "../../../src/cli/commands/registry.ts";
 import { AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
 import { MASTER_PATHS } from "../../../src/contract/calls/master-calls.ts";
 import { enumNumbers } from "../../../src/contract/generated/schema.ts";
@@ -87,13 +86,6 @@ function headings(page: string): readonly string[] {
       .replaceAll(" ", "-"),
   );
 }
-
-test("the CLI guide mentions every command", () => {
-  const page = read("docs/guides/using-the-cli.md");
-  expect(COMMANDS.filter(({ name }) => !page.includes(`\`tepui ${name}`)).map(({ name }) => name)).toEqual(
-    [],
-  );
-});
 
 /** The section of the compatibility page that must list the values of each Mesos enum. */
 const ENUM_SECTIONS: readonly (readonly [heading: string, kind: keyof typeof enumNumbers])[] = [
