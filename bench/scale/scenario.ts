@@ -64,7 +64,7 @@ export class Scenario {
       const token = await this.#cluster.createToken(`kim --namespace ${PROBE_NAMESPACE} --role developer`);
       await phases.run("network", () => this.#joinNetwork());
       await phases.run("queue", () => this.#fillQueue());
-      await phases.runCounted("deployment", () => this.#deploy());
+      const deployment = await phases.runCounted("deployment", () => this.#deploy());
       await phases.run("warm-up", () => sleep(WARM_UP_SHARE * this.#windowMs));
       await phases.runCounted("steady state", () => sleep(this.#windowMs));
       const update = await phases.runCounted("rolling update", () => this.#updateWithProbes(token));
@@ -81,6 +81,7 @@ export class Scenario {
       return {
         agents: this.#agents,
         tlsAlone,
+        deployment,
         update,
         oneEnd,
         namespace,
@@ -179,13 +180,14 @@ export class Scenario {
     await this.#cluster.fleet.call("letBatchTasksFinish", isMoving);
   }
 
-  async #deploy(): Promise<void> {
+  async #deploy() {
     const services = servicesOf(this.#agents);
     this.#instances = instancesOf(services);
     await inBatches(services, (service) =>
       this.#retry(() => this.#cluster.servicesApi("PUT", `/v2/apps${service.id}?force=true`, appOf(service))),
     );
     await this.#untilDeployed();
+    return { mostOnOneAgent: await this.#cluster.fleet.call("mostOnOneAgent") };
   }
 
   async #updateWithProbes(token: string) {
@@ -283,7 +285,7 @@ export class Scenario {
     await this.#untilFleet(({ healthy }) => healthy > left.healthy);
     const firstHealthySeconds = (now() - lostAt) / 1_000;
     await this.#untilFleet(({ healthy }) => healthy >= this.#instances);
-    return { firstHealthySeconds };
+    return { firstHealthySeconds, mostOnOneAgent: await fleet.call("mostOnOneAgent") };
   }
 
   /** Checks that every ingredient took part. */
