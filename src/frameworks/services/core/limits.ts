@@ -117,8 +117,8 @@ export const REFUSED_LAUNCH_DELAY_MS_MIN = 5_000;
 export const SPREAD_WAIT_MS = 2_000;
 /** An agent whose offer did not come in that time is not awaited for this long. */
 export const SILENT_AGENT_MS = 60_000;
-/** The agents without an offer that one batch of offers examines, for all run specs together. */
-export const ABSENT_AGENTS_READ_MAX = 20_000;
+/** When a batch of offers has examined this many agents without an offer in vain, its remaining run specs wait. */
+export const UNSUITABLE_AGENTS_READ_MAX = 20_000;
 /** The replicas that a service's demand lists, because the log records each change of the list. */
 export const STATED_REPLICAS_MAX = 200;
 /** A run spec's moves are canceled if none of them has finished for this long. */

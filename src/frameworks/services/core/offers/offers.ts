@@ -52,6 +52,7 @@ import {
 import { launchSpecOf } from "../members/launch-spec.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { isPinned, roleOf } from "../run-spec.ts";
+import { AbsentAgents } from "../spread/absent-agents.ts";
 import { agentsOfOtherMembers } from "../spread/members.ts";
 import { sourcesToAvoid } from "../spread/moves.ts";
 import { failedAgentOf, replicasOf } from "../spread/replicas.ts";
@@ -113,7 +114,7 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const whole = withoutCutOffers(core, plans, mayFit);
   const spreader = new SpreadOffers(
     core,
-    whole,
+    new AbsentAgents(core, whole, mayFit),
     loads,
     offers.flatMap(({ prospects }) => prospects?.grants ?? []),
   );

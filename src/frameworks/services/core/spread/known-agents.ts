@@ -86,7 +86,7 @@ export class KnownAgents {
     return nowMs < (this.#silentUntil.get(agentId) ?? 0);
   }
 
-  *zones(): Generator<Iterable<KnownAgent>> {
+  *zones(): Generator<MapIterator<KnownAgent>> {
     for (const agents of this.#byZone.values()) yield agents.values();
   }
 

@@ -21,16 +21,15 @@ import type { RunSpec } from "../../model.ts";
 import { needsOfSpec } from "../../placement/demand.ts";
 import type { Core } from "../core.ts";
 import { withWindow } from "../instances/leaving-agents.ts";
-import { ABSENT_AGENTS_READ_MAX, SILENT_AGENT_MS, SPREAD_WAIT_MS } from "../limits.ts";
+import { SILENT_AGENT_MS, SPREAD_WAIT_MS } from "../limits.ts";
 import { roleOf } from "../run-spec.ts";
 import { settingsOf } from "../settings/settings.ts";
+import type { AbsentAgents } from "./absent-agents.ts";
 import { sourcesToAvoid } from "./moves.ts";
 import { failedAgentOf } from "./replicas.ts";
-import { isSuitable } from "./suitable-agents.ts";
 
 interface Offered extends RankCandidate {
   readonly place: Place;
-  readonly role: string;
   readonly launched: readonly unknown[];
 }
 
@@ -48,7 +47,15 @@ export interface SpreadRequest<Offer> {
   readonly offers: readonly Offer[];
   /** For the constraints. It grows with each placement. */
   readonly peers: Peers;
-  place(offer: Offer): Attempt;
+  readonly place: (offer: Offer) => Attempt;
+}
+
+/** What became of the instances in one ranking. */
+interface Plan {
+  hasLaunched: boolean;
+  awaitsGrant: boolean;
+  /** The absent agents that were best for an instance. */
+  readonly awaited: Set<string>;
 }
 
 export class SpreadOffers {
@@ -56,28 +63,24 @@ export class SpreadOffers {
   readonly waitingRoles = new Set<string>();
   readonly #core: Core;
   readonly #loads: Loads;
-  /** By role. */
-  readonly #offered = new Map<string, Set<string>>();
+  readonly #absent: AbsentAgents;
   /** By the name of the demand. */
   readonly #grants: ReadonlyMap<string, readonly ProspectsGrant[]>;
   readonly #grantedAgents: ReadonlySet<string>;
-  #unread = ABSENT_AGENTS_READ_MAX;
 
-  constructor(core: Core, offers: readonly Offered[], loads: Loads, grants: readonly ProspectsGrant[]) {
+  constructor(core: Core, absent: AbsentAgents, loads: Loads, grants: readonly ProspectsGrant[]) {
     this.#grants = Map.groupBy(grants, ({ name }) => name);
     this.#grantedAgents = new Set(grants.map(({ agent_id }) => agent_id.value));
     this.#core = core;
     this.#loads = loads;
-    for (const { role, place } of offers)
-      this.#offered.getOrInsertComputed(role, () => new Set()).add(place.agentId);
+    this.#absent = absent;
   }
 
   /** @returns whether an instance was left for an agent that is missing from the batch */
   spread<Offer extends Offered>(request: SpreadRequest<Offer>): boolean {
-    const { spec, workload, count, offers, peers } = request;
+    const { spec, workload, count, offers } = request;
     if (count === 0 || offers.length === 0) return false;
     const needs = needsOfSpec(spec, this.#core.homeRegion);
-    const sources = sourcesToAvoid(this.#core, spec);
     const failed = failedAgentOf(this.#core, spec);
     const total = count + workload.replicas.length;
     const grants = total > 1 ? this.grantsOf(spec) : [];
@@ -92,31 +95,44 @@ export class SpreadOffers {
       const isPreferred = !keepsGrants && place.agentId !== failed && !this.#isFilled(offer, needs);
       return { isPreferred, place, hasGpus, offer };
     });
-    const granted = this.#granted(grants, offers, keepsGrants);
+    const present = () => [...offered, ...this.#granted(grants, offers, keepsGrants)];
     const mayWait = total > 1 || offers.every((offer) => this.#isFilled(offer, needs));
-    const candidates: Candidate<Offer>[] = [
-      ...offered,
-      ...granted,
-      ...(mayWait ? this.#absent(spec, total, needs) : []),
-    ];
-    let awaitsGrant = false;
-    const awaited = new Set<string>();
+    const absent = mayWait ? this.#absentFor(spec, needs, total) : [];
+    const plan = absent && this.#place(request, needs, [...present(), ...absent], count);
+    if (plan?.awaited.size === 0) return plan.awaitsGrant;
+    const overdue = this.#wait(spec, count, plan);
+    const rest = overdue === 0 ? undefined : this.#place(request, needs, present(), overdue);
+    if (overdue < count) this.waitingRoles.add(roleOf(spec));
+    return overdue < count || rest?.awaitsGrant === true;
+  }
+
+  #place<Offer>(
+    { spec, workload, peers, place }: SpreadRequest<Offer>,
+    needs: Needs,
+    candidates: readonly Candidate<Offer>[],
+    count: number,
+  ): Plan {
+    const sources = sourcesToAvoid(this.#core, spec);
+    const plan: Plan = { hasLaunched: false, awaitsGrant: false, awaited: new Set() };
     placeOnBest(candidates, workload, count, (candidate) => {
       if (sources.has(candidate.place.agentId)) return "never";
-      if ("offer" in candidate) return request.place(candidate.offer);
+      if ("offer" in candidate) {
+        const attempt = place(candidate.offer);
+        plan.hasLaunched ||= attempt === "placed";
+        return attempt;
+      }
       if ("grants" in candidate) {
         if (candidate.grants-- === 0) return "never";
-        awaitsGrant = true;
+        plan.awaitsGrant = true;
         return "placed";
       }
       if (!fitsInto(needs, candidate.room)) return "never";
       if (peers.check(siteOfPlace(candidate.place)) !== null) return "never";
       candidate.room = without(candidate.room, select(needs, candidate.room).resources);
-      awaited.add(candidate.place.agentId);
+      plan.awaited.add(candidate.place.agentId);
       return "placed";
     });
-    if (awaited.size > 0) this.#wait(spec, awaited);
-    return awaitsGrant || awaited.size > 0;
+    return plan;
   }
 
   grantsOf({ definition: { id } }: RunSpec): readonly ProspectsGrant[] {
@@ -149,40 +165,27 @@ export class SpreadOffers {
     return launched.length > 0 && packingOf(needs) === "service" && this.#loads.hasManyTasks(place.agentId);
   }
 
-  /** Returns up to `total` suitable agents of each zone, so the cost follows the size of the service. */
-  #absent(spec: RunSpec, total: number, needs: Needs): readonly Candidate<never>[] {
-    const core = this.#core;
+  #absentFor(spec: RunSpec, needs: Needs, total: number): readonly Candidate<never>[] | undefined {
     const { namedVolumes, hasMembers } = settingsOf(spec);
-    if ((namedVolumes.length > 0 && !hasMembers) || this.#hasWaited(spec)) return [];
-    const offered = this.#offered.get(roleOf(spec));
-    const found: Candidate<never>[] = [];
-    for (const zone of core.agents.zones()) {
-      const end = found.length + total;
-      for (const agent of zone) {
-        const { place, room, hasGpus } = agent;
-        if (found.length >= end || this.#unread-- <= 0) break;
-        if (offered?.has(place.agentId) || !fitsInto(needs, room) || !isSuitable(core, spec, agent)) continue;
-        if (!core.agents.isSilent(place.agentId, core.nowMs))
-          found.push({ place: withWindow(core, place), hasGpus, room });
-      }
-    }
-    return found;
+    if (namedVolumes.length > 0 && !hasMembers) return [];
+    return this.#absent
+      .for(spec, needs, total)
+      ?.map(({ place, hasGpus, room }) => ({ place: withWindow(this.#core, place), hasGpus, room }));
   }
 
-  #wait(spec: RunSpec, awaited: Set<string>): void {
-    const { id } = spec.definition;
-    const { spreadWaits, nowMs } = this.#core;
-    spreadWaits.set(id, { untilMs: spreadWaits.get(id)?.untilMs ?? nowMs + SPREAD_WAIT_MS, awaited });
-    this.waitingRoles.add(roleOf(spec));
-  }
-
-  /** An agent that did not come is not awaited again soon, or each step of a rolling update would wait for it. */
-  #hasWaited(spec: RunSpec): boolean {
+  /**
+   * Returns how many of the queued instances stop waiting. A slow master looks like a silent agent, so the wait starts again with
+   * each launch, and then ends for only a few instances. Their number doubles with each further wait.
+   */
+  #wait({ definition: { id } }: RunSpec, count: number, plan: Plan | undefined): number {
     const { agents, spreadWaits, nowMs } = this.#core;
-    const wait = spreadWaits.get(spec.definition.id);
-    if (wait === undefined || nowMs < wait.untilMs) return false;
-    for (const agentId of wait.awaited) agents.markSilent(agentId, nowMs + SILENT_AGENT_MS);
-    wait.awaited.clear();
-    return true;
+    const wait = plan?.hasLaunched ? undefined : spreadWaits.get(id);
+    if (wait !== undefined && nowMs < wait.untilMs) return 0;
+    const overdue = Math.min(count, wait?.instances ?? 0);
+    // An agent that did not come is not awaited again soon, or each step of a rolling update would wait for it.
+    if (overdue === count)
+      for (const each of plan?.awaited ?? []) agents.markSilent(each, nowMs + SILENT_AGENT_MS);
+    else spreadWaits.set(id, { untilMs: nowMs + SPREAD_WAIT_MS, instances: 2 * (wait?.instances ?? 1) });
+    return overdue;
   }
 }

@@ -3,7 +3,11 @@ import { describe, expect, test } from "vitest";
 import { newCore } from "../../../../../src/frameworks/services/core/core.ts";
 import { changeDesiredState } from "../../../../../src/frameworks/services/core/deployments/change.ts";
 import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
-import { MOVE_TIMEOUT_MS, SPREAD_WAIT_MS } from "../../../../../src/frameworks/services/core/limits.ts";
+import {
+  MOVE_TIMEOUT_MS,
+  SPREAD_WAIT_MS,
+  UNSUITABLE_AGENTS_READ_MAX,
+} from "../../../../../src/frameworks/services/core/limits.ts";
 import { planRebalance } from "../../../../../src/frameworks/services/core/spread/rebalance.ts";
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
@@ -95,6 +99,41 @@ describe("offers that arrive one at a time", () => {
     expect(offer(["a"])).toBe("a a");
     deploy({ instances: 3 });
     expect(offer(["a"])).toBe("a a a");
+  });
+
+  test("each get their share, however slowly they come", () => {
+    const { core, deploy, offer } = scripted(listing(["a", "b", "c"]));
+    deploy({ instances: 6 });
+    const placed = ["a", "b", "c"].map((id) => {
+      core.nowMs += 10 * SPREAD_WAIT_MS;
+      return offer([id]);
+    });
+    expect(placed).toEqual(["a a", "a a b b", "a a b b c c"]);
+  });
+
+  test("get twice as many of the waiting instances after each wait", () => {
+    const { core, deploy, offer } = scripted(listing(Array.from({ length: 20 }, (_, at) => `a${at}`)));
+    deploy({ instances: 20 });
+    const counts = Array.from({ length: 9 }, () => {
+      core.nowMs += SPREAD_WAIT_MS / 2;
+      return offer(["a0"]).split(" ").length;
+    });
+    expect(counts).toEqual([1, 1, 3, 3, 7, 7, 15, 15, 20]);
+  });
+
+  test("get no more than their share if earlier services have used up the search for other agents", () => {
+    const ids = Array.from({ length: 1_000 }, (_, at) => `a${at}`);
+    const { core, offer } = scripted(listing(ids));
+    const specs = new Map();
+    for (let at = 0; at <= UNSUITABLE_AGENTS_READ_MAX / ids.length; at++) {
+      const id = `/pinned${at}`;
+      specs.set(id, app({ id, cpus: 0.01, instances: 2, constraints: [["hostname", "IS", "host-a0"]] }));
+    }
+    specs.set("/web", app({ id: "/web", cpus: 0.01, instances: 10 }));
+    changeDesiredState(core, (desired) => ({ ...desired, specs }), { force: true });
+    finishStep(core);
+    const queuedAfterOffer = () => offer(["a0"]) && core.launchQueue.get("/web")?.size;
+    expect([queuedAfterOffer(), queuedAfterOffer()]).toEqual([10, 9]);
   });
 
   test("come again while an instance waits for another agent, unless they are too small", () => {
