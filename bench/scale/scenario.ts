@@ -44,6 +44,8 @@ export class Scenario {
   /** The instances that should run on emulated agents. */
   #instances = 0;
   #runs = 0;
+  /** Of the updated services. */
+  #version = 0;
   #submitter: NodeJS.Timeout | undefined;
 
   /** @param windowMs the length of the steady state. Rolling updates are repeated for as long */
@@ -67,7 +69,10 @@ export class Scenario {
       const deployment = await phases.runCounted("deployment", () => this.#deploy());
       await phases.run("warm-up", () => sleep(WARM_UP_SHARE * this.#windowMs));
       await phases.runCounted("steady state", () => sleep(this.#windowMs));
-      const update = await phases.runCounted("rolling update", () => this.#updateWithProbes(token));
+      const update = await phases.runCounted("rolling update", () => this.#update());
+      const probes = await phases.runCounted("update with probes", () =>
+        probeDuring(this.#update(), this.#cluster, this.#phases, token),
+      );
       await phases.run("settling", () => this.#settle());
       await phases.runCounted("idle", () => sleep(IDLE_SHARE * this.#windowMs));
       const oneEnd = await phases.run("one instance ends", () => this.#endOnlyOneInstance());
@@ -83,6 +88,7 @@ export class Scenario {
         tlsAlone,
         deployment,
         update,
+        probes,
         oneEnd,
         namespace,
         failover,
@@ -190,11 +196,6 @@ export class Scenario {
     return { mostOnOneAgent: await this.#cluster.fleet.call("mostOnOneAgent") };
   }
 
-  async #updateWithProbes(token: string) {
-    const updates = this.#update();
-    return { ...(await probeDuring(updates, this.#cluster, this.#phases, token)), ...(await updates) };
-  }
-
   async #update() {
     const { servicesApi } = this.#cluster;
     const services = updatedServicesOf(this.#agents);
@@ -202,8 +203,9 @@ export class Scenario {
     let rounds = 0;
     while (now() - startedAt < this.#windowMs) {
       rounds++;
+      this.#version++;
       await inBatches(services, (service) =>
-        servicesApi("PUT", `/v2/apps${service.id}`, appOf(service, rounds)),
+        servicesApi("PUT", `/v2/apps${service.id}`, appOf(service, this.#version)),
       );
       await this.#phases.until(
         async () =>

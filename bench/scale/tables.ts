@@ -12,7 +12,13 @@ import { CONTAINERS_PER_AGENT, instancesOf, servicesOf } from "./workload.ts";
 export type Run = Figures & { readonly isPrevious: boolean };
 
 const PROCESSES = ["leader", "follower", "services", "real agent"];
-const LAUNCHING_PHASES = ["deployment", "steady state", "rolling update", "loss of a zone"];
+const LAUNCHING_PHASES = [
+  "deployment",
+  "steady state",
+  "rolling update",
+  "update with probes",
+  "loss of a zone",
+];
 /** How much faster than the cluster the cost of a failover may grow. */
 const GROWTH_MAX = 1.5;
 /** How much more a launch may cost in the largest cluster than in the smallest. */
@@ -56,12 +62,13 @@ const ROWS = {
   "Steady state, the leader's share of a core": (run) => shareOfCore(run, "steady state"),
   "Rolling update, instances": ({ update }) => reference(update.instances),
   "Rolling update, duration": ({ update }) => cost(update.secondsEach, "s"),
-  "Rolling update, median API call": ({ update }) => cost(update.calls.p50, "s"),
-  "Rolling update, p99 of API calls": ({ update }) => cost(update.calls.p99, "s"),
-  "Rolling update, failed API calls": ({ update }) => cost(update.failedCalls),
-  "Rolling update, median start": ({ update }) => cost(update.starts.p50, "s"),
-  "Rolling update, p99 of starts": ({ update }) => cost(update.starts.p99, "s"),
-  "Rolling update, elections": (run) => cost(phase(run, "rolling update").elections),
+  "Rolling update, median API call": ({ probes }) => cost(probes.calls.p50, "s"),
+  "Rolling update, p99 of API calls": ({ probes }) => cost(probes.calls.p99, "s"),
+  "Rolling update, failed API calls": ({ probes }) => cost(probes.failedCalls),
+  "Rolling update, median start": ({ probes }) => cost(probes.starts.p50, "s"),
+  "Rolling update, p99 of starts": ({ probes }) => cost(probes.starts.p99, "s"),
+  "Rolling update, elections": (run) =>
+    cost(phase(run, "rolling update").elections + phase(run, "update with probes").elections),
   "One instance ends, network frames per agent": ({ oneEnd }) => cost(oneEnd.networkBytes, "B"),
   "New namespace, network frames per agent": ({ namespace }) => cost(namespace.networkBytes, "B"),
   "Failover, network frames per agent": ({ failover }) => cost(failover.networkBytes, "B"),
