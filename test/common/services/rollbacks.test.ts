@@ -34,6 +34,18 @@ for (const [kind, define] of Object.entries({ app: appOf, pod: podOf })) {
     expect(await running(kind)).toBe("first first first");
   });
 
+  test(`a rollback of a new ${kind} does not start a deleted one that had its name`, async () => {
+    const name = `reused-${kind}`;
+    for (const version of ["old", "older"]) await apply(define(name, version));
+    await kim.run(`service rm ${name}`);
+    await apply(define(name, "new"));
+    expect(await kim.fails(`service rollback ${name}`)).toContain("has no older version");
+    await apply(define(name, "newer"));
+    await kim.run(`service rollback ${name}`);
+    expect(await running(name)).toBe("new");
+    await kim.run(`service rm ${name}`);
+  });
+
   test(`the fix of a rejected canary ${kind} is a canary too`, async () => {
     await apply(define(kind, "wrong", { labels: CANARY }));
     await kim.run(`service rollback ${kind}`);

@@ -19,6 +19,7 @@ import {
   withInstanceCount,
 } from "../run-spec.ts";
 import { rollbackTarget } from "../state/healthy-versions.ts";
+import { ownHistoryOf } from "../state/own-history.ts";
 import { dependentsOf } from "./plan.ts";
 
 type History = Pick<ServicesState["versions"], "get">;
@@ -36,11 +37,10 @@ export function previousVersion(
   current: RunSpec,
   isRestartUndone = false,
 ): RunSpec | undefined {
-  const history = versions.get(current.definition.id);
-  const stored = history?.get(versionOf(current)) ?? current;
-  const older = [...(history?.values() ?? [])]
+  const stored = versions.get(current.definition.id)?.get(versionOf(current)) ?? current;
+  const older = ownHistoryOf(versions, current)
     .filter((each) => each.kind === current.kind && configVersionOf(each) < configVersionOf(current))
-    .sort((a, b) => (versionOf(a) < versionOf(b) ? 1 : -1));
+    .reverse();
   const healthy = older.filter(({ wasHealthy }) => wasHealthy);
   return (healthy.length > 0 ? healthy : older).find(
     (each) =>

@@ -5,6 +5,7 @@ import type { RunSpec, ServicesState } from "../../model.ts";
 import type { Core } from "../core.ts";
 import { configVersionOf, instanceCountOf, versionOf } from "../run-spec.ts";
 import { amendVersion } from "./amend-version.ts";
+import { ownHistoryOf } from "./own-history.ts";
 
 export function wasHealthy(core: Core, spec: RunSpec): boolean {
   return core.state.versions.get(spec.definition.id)?.get(versionOf(spec))?.wasHealthy === true;
@@ -38,13 +39,11 @@ export function markHealthy(core: Core, spec: RunSpec): void {
  */
 export function rollbackTarget(versions: Pick<ServicesState["versions"], "get">, previous: RunSpec): RunSpec {
   if (instanceCountOf(previous) === 0) return previous;
-  const history = [...(versions.get(previous.definition.id)?.values() ?? [])];
+  const history = ownHistoryOf(versions, previous);
   const crashed = new Set(history.filter(({ keptCrashing }) => keptCrashing).map(configVersionOf));
-  const healthy = history
+  const newest = history
     .filter((each) => each.wasHealthy === true && versionOf(each) <= versionOf(previous))
-    .filter((each) => !crashed.has(configVersionOf(each)))
-    .sort((a, b) => (versionOf(a) < versionOf(b) ? 1 : -1));
-  const [newest] = healthy;
+    .findLast((each) => !crashed.has(configVersionOf(each)));
   if (newest === undefined || configVersionOf(newest) === configVersionOf(previous)) return previous;
-  return newest.deletedAt === undefined && hasSameVolumes(newest, previous) ? newest : previous;
+  return hasSameVolumes(newest, previous) ? newest : previous;
 }

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { listOutcomes } from "../../../../../src/frameworks/services/api/handlers/outcomes.ts";
 import { rollBack } from "../../../../../src/frameworks/services/api/handlers/rollbacks.ts";
+import { rollbackTarget } from "../../../../../src/frameworks/services/core/state/healthy-versions.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
 import type { Deployment, RunSpec, ServicesState } from "../../../../../src/frameworks/services/model.ts";
 import { json, message } from "../../../../../src/frameworks/shared/api/reply.ts";
@@ -105,4 +106,14 @@ test.each([
 ])("the outcome of a deployment with %j is %s", (fields, status) => {
   const state = stateAt(SECOND, { ...update(FIRST, SECOND), ...fields });
   expect(outcomesOf(state, "deployment=d-1")).toMatchObject(json({ outcomes: [{ service: WEB, status }] }));
+});
+
+test("a failed update does not return to a healthy version of a deleted service with the same name", () => {
+  const created = versionOn(4);
+  const targetAfter = (second: RunSpec) => {
+    const history = new Map([FIRST, second, created].map((each) => [each.definition.version, each]));
+    return rollbackTarget(new Map([[WEB, history]]), created);
+  };
+  expect(targetAfter(SECOND)).toBe(FIRST);
+  expect(targetAfter({ ...SECOND, deletedAt: versionOn(3).definition.version })).toBe(created);
 });
