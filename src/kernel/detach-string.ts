@@ -8,7 +8,7 @@ const COPY_LENGTH_MAX = 8_192;
 /** Returns an equal string that does not reference a parent string. */
 export function detachString<Text extends string>(text: Text): Text {
   if (text.length < SLICED_STRING_LENGTH_MIN || text.length > COPY_LENGTH_MAX) return text;
-  const codes: number[] = [];
-  for (let i = 0; i < text.length; i++) codes.push(text.charCodeAt(i));
+  const codes = new Array<number>(text.length);
+  for (let i = 0; i < text.length; i++) codes[i] = text.charCodeAt(i);
   return String.fromCharCode.apply(null, codes) as Text;
 }

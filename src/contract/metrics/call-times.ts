@@ -3,15 +3,9 @@
 import { DurationHistogram } from "../../kernel/histogram.ts";
 import { histogram, type MetricFamily } from "./metric.ts";
 
-interface CallHistogram {
-  /** The API that the call belongs to. */
-  readonly api: string;
-  readonly name: string;
-  readonly durations: DurationHistogram;
-}
-
 export class CallTimes {
-  readonly #histograms = new Map<string, CallHistogram>();
+  /** By API, then by call. A joined key would be built and hashed for each call. */
+  readonly #histograms = new Map<string, Map<string, DurationHistogram>>();
   #inFlight = 0;
 
   /** Requests in flight, excluding streams. */
@@ -22,7 +16,7 @@ export class CallTimes {
   /** @param name a name from the API tables, which bounds the label's cardinality */
   watch(api: string, name: string, response: { on(event: "close", listener: () => void): unknown }): void {
     if (name === "SUBSCRIBE") return;
-    const { durations } = this.#histogramFor(api, name);
+    const durations = this.#histogramFor(api, name);
     const startMs = performance.now();
     this.#inFlight += 1;
     response.on("close", () => {
@@ -33,24 +27,20 @@ export class CallTimes {
 
   /** The number of completed calls. */
   count(api: string, name: string): number {
-    const { buckets = [] } = this.#histograms.get(`${api} ${name}`)?.durations.snapshot() ?? {};
+    const { buckets = [] } = this.#histograms.get(api)?.get(name)?.snapshot() ?? {};
     return buckets.reduce((sum, count) => sum + count, 0);
   }
 
   metric(): MetricFamily {
-    const timed = [...this.#histograms.values()].map(
-      ({ api, name, durations }) => [{ api, call: name }, durations.snapshot()] as const,
+    const timed = [...this.#histograms].flatMap(([api, byCall]) =>
+      [...byCall].map(([call, durations]) => [{ api, call }, durations.snapshot()] as const),
     );
     const help = "Time from the arrival of a call to the end of its response, excluding streams.";
     return histogram("tepui_call_duration_seconds", help, timed);
   }
 
-  #histogramFor(api: string, name: string): CallHistogram {
-    const key = `${api} ${name}`;
-    return this.#histograms.getOrInsertComputed(key, () => ({
-      api,
-      name,
-      durations: new DurationHistogram(),
-    }));
+  #histogramFor(api: string, name: string): DurationHistogram {
+    const byCall = this.#histograms.getOrInsertComputed(api, () => new Map());
+    return byCall.getOrInsertComputed(name, () => new DurationHistogram());
   }
 }
