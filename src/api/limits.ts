@@ -187,6 +187,8 @@ export const SAFE_FAILOVER_TIMEOUT_MS = 86_400_000;
 export const SUSPENDED_EVENTS_MAX = 1_000;
 /** The tickets for which a master remembers the password or JSON Web Token that requested them. */
 export const TICKET_ORIGINS_MAX = 10_000;
+/** The principals for which a master caches the context of its handlers. */
+export const PRINCIPAL_CONTEXTS_MAX = 1_000;
 
 /** How often the leader checks whether a maintenance window must start its drain. */
 export const WINDOW_DRAINS_SCAN_MS = 1_000;

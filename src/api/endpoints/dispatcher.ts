@@ -16,6 +16,7 @@ import { type ApiContext, rejectUnlessLeader } from "../context.ts";
 import { rejectInvalidUtf8 } from "../http/calls.ts";
 import { acceptsGzip } from "../http/compressor.ts";
 import { badRequest, forbidden, methodNotAllowed, type Reply, text, tooLarge } from "../http/reply.ts";
+import { PRINCIPAL_CONTEXTS_MAX } from "../limits.ts";
 import { filterIfRestricted, filterJsonReply } from "../lists/filter-reply.ts";
 import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
 import type { OperatorEndpoint } from "../operator/endpoint.ts";
@@ -43,6 +44,8 @@ export class EndpointDispatcher {
   readonly #context: ApiContext;
   readonly #operator: OperatorEndpoint;
   readonly #allowsJsonp: boolean;
+  /** By the name of the principal. A copy for each request would stay in memory until its commit. */
+  readonly #contexts = new Map<string, ApiContext>();
 
   constructor(context: ApiContext, operator: OperatorEndpoint, allowsJsonp: boolean) {
     this.#context = context;
@@ -74,7 +77,10 @@ export class EndpointDispatcher {
     const principal = isStorePath(declared.spec)
       ? asOwnerOfStore(this.#context.master.state(), exchange.principal, storeNameIn(rest))
       : exchange.principal;
-    const request = { method, target: url, query, jsonp, rest, principal, body: decodeText(body.bytes) };
+    const decoded = decodeText(body.bytes);
+    const params = paramsOf(declared, rest);
+    const parse = () => parseBody(declared.spec, decoded);
+    const request = { method, target: url, query, jsonp, rest, principal, body: decoded, params, parse };
     return rejectInvalidUtf8(body) ?? this.#run(exchange, name, declared, request, age.value);
   }
 
@@ -85,8 +91,8 @@ export class EndpointDispatcher {
     declared: Declaration,
     request: PathRequest,
     ageMsMax: number | null,
-  ): Reply | Promise<Reply | null> {
-    const { principal, jsonp, rest, body } = request;
+  ): ReturnType<EndpointHandler> {
+    const { principal, jsonp } = request;
     const { response } = exchange;
     if (isCallPath(name)) {
       const call = CALL_PARSERS[name](request);
@@ -97,18 +103,28 @@ export class EndpointDispatcher {
     const rejection = this.#authorize(principal, name, spec, request);
     if (rejection !== null) return rejection;
     this.#context.observeCall?.("path", name, response);
-    const filter = filterIfRestricted(this.#context, principal, spec);
-    const wantsCompressed = request.jsonp === null && acceptsGzip(exchange.request);
-    const reads = this.#context.reads.withOptions({ filter, ageMsMax, wantsCompressed });
-    const context = { ...this.#context, reads, master: withPrincipal(this.#context.master, principal) };
     // The table's type has already matched each handler with its declaration.
     const handler = (PATH_HANDLERS as Readonly<Record<string, unknown>>)[declared.name] as EndpointHandler;
-    // A closure would share its variables with the one below, which lives until the response.
-    const typed = { ...request, params: paramsOf(declared, rest), parse: parseBody.bind(null, spec, body) };
-    return Promise.resolve(handler(context, typed, exchange)).then(
+    const context = this.#contextOf(principal);
+    // Only lists have read options and need their response filtered.
+    if (spec.filtersResponse !== true && ageMsMax === null) return handler(context, request, exchange);
+    const filter = filterIfRestricted(context, principal, spec);
+    const wantsCompressed = jsonp === null && acceptsGzip(exchange.request);
+    const reads = context.reads.withOptions({ filter, ageMsMax, wantsCompressed });
+    const listContext = { ...context, reads };
+    return Promise.resolve(handler(listContext, request, exchange)).then(
       (reply) =>
-        reply && withFreshness(filterJsonReply(context, principal, spec, jsonp, reply), reads.freshness),
+        reply && withFreshness(filterJsonReply(listContext, principal, spec, jsonp, reply), reads.freshness),
     );
+  }
+
+  #contextOf(principal: Principal | null): ApiContext {
+    if (principal === null) return this.#context;
+    if (this.#contexts.size >= PRINCIPAL_CONTEXTS_MAX) this.#contexts.clear();
+    return this.#contexts.getOrInsertComputed(principal.name, () => ({
+      ...this.#context,
+      master: withPrincipal(this.#context.master, principal),
+    }));
   }
 
   #authorize(

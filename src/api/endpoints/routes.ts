@@ -57,7 +57,9 @@ export function findDeclaration(name: PathName, rest: string): Declaration | und
 }
 
 export function paramsOf({ pattern }: Declaration, rest: string): Readonly<Record<string, string>> {
-  const params = Object.entries(pattern.exec(rest)?.groups ?? {});
+  const groups = pattern.exec(rest)?.groups;
+  if (groups === undefined) return {};
+  const params = Object.entries(groups);
   return Object.fromEntries(params.map(([name, value]) => [name, tryDecodeUri(value) ?? value]));
 }
 
