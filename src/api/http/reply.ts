@@ -145,8 +145,10 @@ export function writeHead(
   response.writeHead(status, ["Date", date, ...headers]);
 }
 
+/** The body is a string, which Node writes in one piece with the headers. */
 export function jsonReply(value: object): Reply {
-  return legacyJson(JSON.stringify(value), null);
+  const body = JSON.stringify(value);
+  return legacyReply(body, Buffer.byteLength(body), null);
 }
 
 /** Takes the body's type from the route of the calling handler. */

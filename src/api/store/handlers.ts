@@ -27,7 +27,7 @@ import {
 import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
 import { checkLeaseRelease } from "./services-lease.ts";
 import {
-  changedJson,
+  changedView,
   encodeEntries,
   listingHead,
   matchingEntries,
@@ -35,6 +35,8 @@ import {
   type StoreReader,
 } from "./views.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
+
+type StoreCommand = ChangeStore & StoreChangeRequest;
 
 const NO_KEY =
   "The masters have no store key to encrypt secrets with. Create one with `openssl rand -base64 32 > store.key`, " +
@@ -57,7 +59,7 @@ export const getStores: EndpointHandler = (context, request, { response }) => {
 
 /** Does not await the commit, because a suspended function would retain the body. */
 export function changeStore(context: ApiContext, request: PathRequest): Reply | Promise<Reply> {
-  const { query, principal, rest, body, target } = request;
+  const { query, principal, rest, body } = request;
   const name = parseStoreName(rest, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
   if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
@@ -68,35 +70,58 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   }
   const attempt = parseAttempt(query);
   if (!attempt.ok) return badRequest(attempt.error);
-  const store = name.value;
-  const submit = (command: ChangeStore) =>
-    context.master
-      .submit({ ...command, ...attempt.value })
-      .then((outcome) => replyToChange(context, outcome, { target, principal }, store));
+  const command: StoreCommand = {
+    kind: "change-store",
+    store: name.value,
+    ...change.value,
+    ...attempt.value,
+  };
   // A cancellation skips the checks of claims: it writes no key, and must succeed where the change did not.
-  if (attempt.value.attempt === "cancel") return submit({ kind: "change-store", store, ...change.value });
-  const tooOld = checkLeaseRelease(
-    context.master.state(),
-    { store, ...change.value },
-    query.get("client-version"),
-  );
+  return command.attempt === "cancel"
+    ? submitChange(context, request, command)
+    : checkAndSubmit(context, request, command);
+}
+
+function checkAndSubmit(
+  context: ApiContext,
+  request: PathRequest,
+  command: StoreCommand,
+): Reply | Promise<Reply> {
+  const { gate, master, secrets } = context;
+  const { query, principal } = request;
+  const { store } = command;
+  const state = master.state();
+  const tooOld = checkLeaseRelease(state, command, query.get("client-version"));
   if (tooOld !== null) return badRequest(tooOld);
-  const claims = { store: name.value, put: change.value.put };
   const put =
-    authorizePins(context.gate, context.master.state(), principal, claims) ??
-    authorizeClaims(context.gate, context.master.state(), principal, claims);
+    authorizePins(gate, state, principal, command) ?? authorizeClaims(gate, state, principal, command);
   if ("status" in put) return put;
-  const early = replyAboutClaims(context, request, name.value, { ...change.value, put });
+  const early = replyAboutClaims(context, request, command, put);
   if (early !== null) return early;
-  const { forceClaims: _, ...unforced } = change.value;
-  const permitted = principal?.role === "member" ? unforced : change.value;
   const values = put.map((each) => withRedaction(context, each));
-  const sealed = sealSecrets({ ...permitted, put: values }, name.value, context.secrets);
+  const sealed = sealSecrets(values, store, secrets);
   if (sealed === null) return badRequest(NO_KEY);
   const usesReserve = query.has("reserve");
   const refusal = put.length === 0 ? undefined : whyFull(context, principal, store, usesReserve);
   if (refusal !== undefined) return errorJson(413, { kind: "too-large", message: refusal });
-  return submit({ kind: "change-store", store, adopts: context.gate.isSecured, usesReserve, ...sealed });
+  const permitted = principal?.role === "member" ? withoutForce(command) : command;
+  return submitChange(context, request, { ...permitted, put: sealed, adopts: gate.isSecured, usesReserve });
+}
+
+function withoutForce({ forceClaims: _, ...command }: ChangeStore): ChangeStore {
+  return command;
+}
+
+/** The closure lives until the commit, so it must share no variable with code that has the body. */
+function submitChange(
+  context: ApiContext,
+  { target, principal }: PathRequest,
+  command: ChangeStore,
+): Promise<Reply> {
+  const { store } = command;
+  return context.master
+    .submit(command)
+    .then((outcome) => replyToChange(context, outcome, { target, principal }, store));
 }
 
 function whyFull(
@@ -113,14 +138,14 @@ function whyFull(
 function replyAboutClaims(
   context: ApiContext,
   { principal, target }: PathRequest,
-  store: StoreName,
-  change: StoreChangeRequest,
+  { store, dryRun }: StoreCommand,
+  put: readonly StoreValue[],
 ): Reply | Promise<Reply> | null {
   const state = context.master.state();
-  const denial = principal?.role === "member" ? checkMemberClaims(state, change.put) : null;
+  const denial = principal?.role === "member" ? checkMemberClaims(state, put) : null;
   if (denial !== null) return text(403, denial);
-  if (change.dryRun !== true) return null;
-  const refusal = checkClaims(state, { store, put: change.put });
+  if (dryRun !== true) return null;
+  const refusal = checkClaims(state, { store, put });
   const reply =
     refusal === null
       ? jsonReply({ revision: state.eventCount })
@@ -134,15 +159,10 @@ function replyToChange(
   { target, principal }: Pick<PathRequest, "target" | "principal">,
   store: StoreName,
 ): Reply | Promise<Reply> {
-  if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
-    return revisionReply(
-      changedJson(
-        context.master.state(),
-        store,
-        outcome.reply.revision,
-        whyFull(context, principal, store, false),
-      ),
-    );
+  if (outcome.kind === "done" && outcome.reply?.kind === "store-changed") {
+    const outage = whyFull(context, principal, store, false);
+    return jsonReply(changedView(context.master.state(), store, outcome.reply.revision, outage));
+  }
   const refusal = refusalOf(outcome);
   if (refusal !== undefined) return confirmReply(context, errorJson(refusal[0], refusal[1]), target);
   return replyToOutcome(context, outcome, jsonReply({}), target);
@@ -163,18 +183,17 @@ function withRedaction({ secrets }: ApiContext, entry: StoreValue): StoreValue {
 }
 
 function sealSecrets(
-  change: StoreChangeRequest,
+  put: readonly StoreValue[],
   { name }: StoreName,
   secrets: SecretBox | null,
-): StoreChangeRequest | null {
-  if (!change.put.some(({ secret }) => secret === true)) return change;
+): readonly StoreValue[] | null {
+  if (!put.some(({ secret }) => secret === true)) return put;
   if (secrets === null) return null;
-  const put = change.put.map((each) =>
+  return put.map((each) =>
     each.secret === true
       ? { ...each, value: secrets.seal(each.value, secretLocation(name, each.key)) }
       : each,
   );
-  return { ...change, put };
 }
 
 /** Lists the stores that the principal may use. */
@@ -308,15 +327,6 @@ function createReader(
 ): StoreReader {
   const isOwner = owner === (principal?.name ?? "");
   return { storeName: name, prefix: query.get("prefix") ?? "", secrets: isOwner ? secrets : null };
-}
-
-/** The body is a string, which Node writes in one piece with the headers. */
-function revisionReply(body: string): Reply {
-  return {
-    status: 200,
-    headers: ["Content-Length", `${body.length}`, "Content-Type", "application/json"],
-    body,
-  };
 }
 
 function errorJson(status: number, value: object): Reply {

@@ -144,7 +144,7 @@ export function parseAttempt(query: URLSearchParams): Result<Pick<ChangeStore, "
 export function parseStoreChange(body: string): Result<StoreChangeRequest, StoreRequestError> {
   const request = readRequest(CHANGE, parseJson(body));
   if (!request.ok) return malformed(request.error);
-  const { expect, put, delete: deleted, id, frameworkId, onBehalfOf, ...fields } = request.value;
+  const { expect, put, delete: deleted, id, frameworkId, onBehalfOf, dryRun, forceClaims } = request.value;
   const values = parseValues(put);
   if (!values.ok) return values;
   const change = {
@@ -152,8 +152,8 @@ export function parseStoreChange(body: string): Result<StoreChangeRequest, Store
     put: values.value,
     deleted: [...new Set(deleted)],
     ...(onBehalfOf != null && onBehalfOf.length > 0 && { onBehalfOf }),
-    ...(fields.dryRun === true && { dryRun: true as const }),
-    ...(fields.forceClaims === true && { forceClaims: true as const }),
+    ...(dryRun === true && { dryRun: true as const }),
+    ...(forceClaims === true && { forceClaims: true as const }),
     ...(id === undefined ? {} : { changeId: id }),
     ...(frameworkId === undefined
       ? {}
@@ -226,11 +226,12 @@ function invalidDeclaration(key: string): string {
 }
 
 function validateKeys({ expect, put, deleted }: StoreChangeRequest): StoreRequestError | null {
-  const deletedKeys = new Set(deleted);
-  const both = put.find(({ key }) => deletedKeys.has(key));
+  const keys = new Set(deleted);
+  const both = put.find(({ key }) => keys.has(key));
   if (both !== undefined)
     return { kind: "malformed", message: `"${both.key}" is in both "put" and "delete"` };
-  const keys = new Set([...expect.map(([key]) => key), ...put.map(({ key }) => key), ...deleted]);
+  for (const { key } of put) keys.add(key);
+  for (const [key] of expect) keys.add(key);
   for (const key of keys) {
     if (!isShort(key, STORE_KEY_CHARACTERS_MAX))
       return {

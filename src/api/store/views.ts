@@ -92,15 +92,15 @@ export function refusalOf(outcome: Outcome): readonly [status: number, body: obj
  * The response to a successful change.
  * @param outage why no store may grow, if there is a reason
  */
-export function changedJson(state: ClusterState, name: StoreName, revision: number, outage?: string): string {
+export function changedView(state: ClusterState, name: StoreName, revision: number, outage?: string): object {
   const { owner } = findStore(state.stores, name) ?? name;
   const crowded = crowdedNamespaces(state, owner);
   const full = crowded.length === 0 ? [] : fullNamespaces(state, owner);
-  return JSON.stringify({
+  return {
     revision,
     ...((outage !== undefined || isFull(state.stores, owner)) && { isFull: true, reason: outage }),
     ...(full.length > 0 && { fullNamespaces: full }),
     ...(isCrowded(charactersOf(state.stores, owner), STORE_OWNER_CHARACTERS_MAX) && { isCrowded: true }),
     ...(crowded.length > 0 && { crowdedNamespaces: crowded }),
-  });
+  };
 }
