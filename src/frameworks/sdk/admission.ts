@@ -22,15 +22,12 @@ export class Admission {
   }
 
   /**
-   * Checks constraints, quota, resources, host ports and disk space, and pulls the images on the chosen agent. Masters of
-   * a release without the check pass every request.
+   * Checks constraints, quota, resources, host ports and disk space, and pulls the images on the chosen agent.
    * @throws FrameworkError if the masters reject the request or no leader responds
    */
   async check(request: AdmissionRequest): Promise<AdmissionVerdict> {
     const body = JSON.stringify(admissionFields(request));
-    const post = { method: "POST", path: ADMISSION_PATH, body, mayBeMissing: true } as const;
-    const { status, text } = await this.#client.requestText(post);
-    if (status === 404) return { status: "passed", reason: "" };
+    const { status, text } = await this.#client.requestText({ method: "POST", path: ADMISSION_PATH, body });
     if (status !== 200) throw new FrameworkError("refused", text, status);
     return JSON.parse(text) as AdmissionVerdict;
   }
@@ -41,8 +38,7 @@ export class Admission {
    */
   async probe(probe: TaskProbe): Promise<TaskProbeResult> {
     const body = JSON.stringify({ frameworkId: probe.frameworkId, probe });
-    const post = { method: "POST", path: ADMISSION_PATH, body, mayBeMissing: true } as const;
-    const { status, text } = await this.#client.requestText(post);
+    const { status, text } = await this.#client.requestText({ method: "POST", path: ADMISSION_PATH, body });
     return status === 200 ? (JSON.parse(text) as TaskProbeResult) : { kind: "unsupported" };
   }
 
