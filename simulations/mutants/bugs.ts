@@ -76,6 +76,7 @@ export const BUGS = {
   81: "two tasks have one member's number",
   82: "a pool leaks a machine, deletes one that is in use, or fails work that it could serve",
   83: "a volume has two writers that have not declared the sharing",
+  84: "the leader's index of the queue misses a change",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

@@ -15,6 +15,7 @@ import { Operator } from "../actors/operator.ts";
 import { CheckFailure } from "../checkers/check.ts";
 import { checkExit, toCheckFailure } from "../checkers/masters-stay-up.ts";
 import { CommittedLog } from "../checkers/raft/committed-log.ts";
+import { skippedPassChecker } from "../checkers/state/check-queue-index.ts";
 import { type FaultContext, Faults } from "../faults/cluster-faults.ts";
 import { healAll } from "../faults/healing.ts";
 import { agentMachineOptions } from "./cluster/agent-options.ts";
@@ -61,6 +62,7 @@ export abstract class FrameworkWorld {
       trace,
       onTerminating: ({ name }) => this.verdict.guard(() => this.#observe(name)),
       onUnexpectedExit: (machine, reason) => this.#onUnexpectedExit(machine, reason),
+      onPassSkipped: skippedPassChecker(),
     };
     this.options = options;
     this.trace = trace;

@@ -1,7 +1,9 @@
 // A world that plays one scenario on the cluster of the testkit.
+
 import { type AttemptOptions, attempt } from "../../src/testkit/attempt.ts";
 import type { ClusterWorld } from "../../src/testkit/world.ts";
 import { toCheckFailure } from "../checkers/masters-stay-up.ts";
+import { skippedPassChecker } from "../checkers/state/check-queue-index.ts";
 import { TICK_MS } from "./cluster/options.ts";
 import type { Printer, RunResult } from "./cluster/world.ts";
 
@@ -30,6 +32,7 @@ export abstract class ScenarioWorld<Options extends { readonly seed: string }> {
       options: { ...scenario.options, signal },
       ...(print && { print: (us, ...line) => print(Math.floor(us / 1_000 / TICK_MS), ...line) }),
       shouldInject: () => true,
+      onPassSkipped: skippedPassChecker(),
     });
     const { commitIndex = 0, term = 0 } = world.mostUpToDate().master?.status() ?? {};
     return {

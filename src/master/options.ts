@@ -1,12 +1,15 @@
 // A master's options: identity, injected I/O and tuning. `MemberOptions` configure the Raft thread and `DeciderOptions`
 // the main thread.
+
 import type { HistogramSnapshot } from "../kernel/histogram.ts";
-import type { MemberId } from "../kernel/ids.ts";
+import type { MemberId, Millis } from "../kernel/ids.ts";
 import type { Clock, Disk, HashFactory, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ArchiveOptions, LogLimits } from "../log/index.ts";
 import type { RaftTuning } from "../raft/index.ts";
 import type { Settings } from "../state/commands.ts";
+import type { ClusterState } from "../state/model.ts";
 import type { Policy } from "../state/policy.ts";
+import type { QueueIndex } from "../state/scheduling/queue-index/queue-index.ts";
 
 interface CommonOptions {
   readonly self: MemberId;
@@ -29,8 +32,8 @@ export interface MasterTuning {
   readonly snapshotIntervalEntries?: number;
   /** Tasks and similar objects per snapshot chunk. Must be the same on every member. For tests. */
   readonly snapshotChunkUnits?: number;
-  /** False turns off the search at IDLE_PASS_MS, which would hide a missed wake-up from a simulation. */
-  readonly hasIdlePass?: boolean;
+  /** For simulations. It turns off the search at IDLE_PASS_MS, which would hide a missed wake-up. */
+  readonly onPassSkipped?: (index: QueueIndex, state: ClusterState, now: Millis, wall: number) => void;
 }
 
 /** Options of the Raft thread. */

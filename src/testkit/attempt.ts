@@ -18,6 +18,7 @@ export interface AttemptOptions {
   /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly shouldInject: (run: number, number: number) => boolean;
   readonly backups?: SimulatedBackups;
+  readonly onPassSkipped?: WorldOptions["onPassSkipped"];
   readonly print?: WorldOptions["print"];
 }
 

@@ -54,6 +54,7 @@ export interface WorldOptions {
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly listeners?: MasterListeners;
   readonly backups?: SimulatedBackups;
+  readonly onPassSkipped?: ClusterEnvironment["onPassSkipped"];
   /** Gets each line of the trace, with its virtual time in microseconds. */
   readonly print?:
     | ((us: number, source: string, message: string, details: () => unknown) => void)
@@ -134,6 +135,7 @@ export class ClusterWorld {
       },
       ...(listeners === undefined ? {} : { listeners }),
       ...(backups === undefined ? {} : { backups }),
+      onPassSkipped: options.onPassSkipped,
       // The state of the last master that dies must remain readable.
       onTerminating: (machine) => void (machine === this.leader() && this.state()),
       onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),

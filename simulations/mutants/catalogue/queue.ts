@@ -65,4 +65,16 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
       "waiting.demand.timeLimitMs !== undefined",
     ),
   ),
+  mutant(
+    "84a",
+    1,
+    "New demand starts no pass.",
+    edit("queue-index/changes", 'case "StoreChanged":', 'case "StoreChanged": case "DemandStated":'),
+  ),
+  mutant(
+    "84b",
+    1,
+    "The index does not list an agent on which a task has ended.",
+    edit("queue-index/queue-index", "this.#withRoom.add(agentId);", ""),
+  ),
 ];

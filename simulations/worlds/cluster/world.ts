@@ -36,6 +36,7 @@ import { LogMatching } from "../../checkers/raft/log-matching.ts";
 import { OneLeader } from "../../checkers/raft/one-leader.ts";
 import { RaftWire } from "../../checkers/raft/wire.ts";
 import { SameState } from "../../checkers/same-state.ts";
+import { skippedPassChecker } from "../../checkers/state/check-queue-index.ts";
 import { TaskLedger } from "../../checkers/task-ledger.ts";
 import { checkOutcomes, checkRemoval, checkSignal, checkStatus } from "../../checkers/tasks-outlive.ts";
 import { VolumeData } from "../../checkers/volumes.ts";
@@ -374,6 +375,7 @@ export class World {
       trace,
       onTerminating: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
       onUnexpectedExit: (machine, reason) => this.#onUnexpectedExit(machine, reason),
+      onPassSkipped: skippedPassChecker(),
     };
   }
 

@@ -230,7 +230,7 @@ export class LeaderTerm {
       this.sizePools();
     });
     this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
-    if (this.options.master.tuning?.hasIdlePass !== false)
+    if (this.options.master.tuning?.onPassSkipped === undefined)
       this.timers.every(IDLE_PASS_MS, () => this.queue.reset());
   }
 
@@ -341,7 +341,10 @@ export class LeaderTerm {
   private isPassDue(): boolean {
     const { replica, master } = this.options;
     const now = replica.now();
-    return this.queue.nextPassAt(this.state(), now, master.clock.wallMs()) <= now;
+    const wall = master.clock.wallMs();
+    const isDue = this.queue.nextPassAt(this.state(), now, wall) <= now;
+    if (!isDue) master.tuning?.onPassSkipped?.(this.queue, this.state(), now, wall);
+    return isDue;
   }
 
   private recordDelayedRemovals(agents: number): void {

@@ -1,5 +1,6 @@
 // Base class of simulated machines: the disk and clocks, which outlive a process, and the process lifecycle. The
 // process itself runs production code.
+
 import type { AgentOptions } from "../../agents/agent-types.ts";
 import type { BackupJobs } from "../../agents/backups/backup-jobs.ts";
 import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
@@ -8,6 +9,7 @@ import type { Api, ApiOptions } from "../../api/types.ts";
 import type { Clock, Logger, Random } from "../../kernel/ports.ts";
 import { below, seededRandom } from "../../kernel/random.ts";
 import type { LogLimits } from "../../log/index.ts";
+import type { MasterTuning } from "../../master/options.ts";
 import type { RaftTuning } from "../../raft/index.ts";
 import type { Settings } from "../../state/commands.ts";
 import type { Policy } from "../../state/policy.ts";
@@ -74,6 +76,7 @@ export interface ClusterEnvironment extends MachineEnvironment {
   readonly listeners?: MasterListeners;
   readonly moments?: Moments;
   readonly backups?: SimulatedBackups;
+  readonly onPassSkipped?: MasterTuning["onPassSkipped"];
   onUnexpectedExit(machine: Machine, reason: string): void;
 }
 

@@ -148,7 +148,7 @@ export class MasterMachine extends Machine {
         raft: options.raft,
         log: options.log,
         snapshotIntervalEntries: options.snapshotIntervalEntries,
-        hasIdlePass: false,
+        onPassSkipped: (...skipped) => this.world.onPassSkipped?.(...skipped),
       },
     };
     const master = await createMaster(masterOptions, clock);

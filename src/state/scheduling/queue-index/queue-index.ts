@@ -38,6 +38,11 @@ export class QueueIndex {
   #reviewedAt = Number.NEGATIVE_INFINITY;
   #needsReview = true;
 
+  /** Whether the passes so far have done all that a pass could do, until the next change or timeout. */
+  get isIdle(): boolean {
+    return !this.#needsReview && this.searches.isSettled;
+  }
+
   /** Call it with each event, after it is applied and before the next decision. */
   onEvent(state: ClusterState, event: Event): void {
     const change = changeOf(state, event, this.searches.hasSeenOffers);

@@ -1,7 +1,7 @@
 // The leader's index misses nothing. Its lists of agents agree with a scan after each change, and once the leader has been idle
 // until its next review, a pass with no memory finds nothing to do. The idle pass is off, so only events and timeouts start one.
 import { expect, it, onTestFinished } from "vitest";
-import { checkQueueIndex } from "../../../../simulations/checkers/state/check-queue-index.ts";
+import { checkAgentLists } from "../../../../simulations/checkers/state/check-queue-index.ts";
 import { describeEvent } from "../../../../src/debugger/index.ts";
 import { asMillis, asWallMillis } from "../../../../src/kernel/ids.ts";
 import type { Random } from "../../../../src/kernel/ports.ts";
@@ -115,7 +115,7 @@ it("misses no start, hold or release in random histories", async () => {
   const { nextPassAt } = QueueIndex.prototype;
   onTestFinished(() => void Object.assign(QueueIndex.prototype, { nextPassAt }));
   QueueIndex.prototype.nextPassAt = function (state, now, wall) {
-    checkQueueIndex(this, state);
+    checkAgentLists(this, state);
     return nextPassAt.call(this, state, now, wall);
   };
   let checks = 0;
