@@ -23,7 +23,6 @@ import type { Framework } from "../../model.ts";
 import { candidateOf } from "../../placement/ranking.ts";
 import { suppliesOf } from "../../pools/sizing/bins.ts";
 import { Claim } from "../../pools/sizing/claim.ts";
-import { SIZING_IDLE_INTERVAL_MS } from "../../pools/sizing/limits.ts";
 import { coversScalars } from "../demand/demands.ts";
 import type { DemandFit } from "../demand/fit.ts";
 import { stalledAt } from "../demand/waits.ts";
@@ -227,8 +226,6 @@ export class Planner {
 
   #countBesidePools(): number {
     if (this.#claim === undefined || this.#claim.suitable.length === 0) return this.#count;
-    // A pool can stall, or end its backoff, without an event.
-    this.#agesAt = Math.min(this.#agesAt, this.#now + SIZING_IDLE_INTERVAL_MS);
     return Math.max(0, this.#count - this.#claim.countOnAbsentMachines(this.#now));
   }
 

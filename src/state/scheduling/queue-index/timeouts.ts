@@ -2,6 +2,12 @@
 // `now` in a pass needs an entry here, unless it can only keep a blocked demand blocked. All times are cluster times.
 import { windowOf } from "../../../placement/feasible.ts";
 import type { ClusterState } from "../../model.ts";
+import {
+  MACHINE_BOOT_MS_DEFAULT,
+  MACHINE_SETTLE_MS,
+  MACHINE_UNLISTED_MS,
+} from "../../pools/sizing/limits.ts";
+import { sizedPools, sizingOf } from "../../pools/sizing/machines.ts";
 import { avoidedUntil, gangRetryAt, unusedGrantsOf } from "../demand/unused-grants.ts";
 import {
   DISCONNECTED_HOLD_MS,
@@ -32,7 +38,8 @@ export function nextRoomTimeout(state: ClusterState, searches: SearchSchedule): 
 /** The same for the timeouts that change only the order, the victims or the holds. */
 export function nextPlanTimeout(state: ClusterState, searches: SearchSchedule): number {
   const { roundStartedAt: after, plansValidUntil, size } = searches;
-  const sources = size === 0 ? [] : [ofWaits(state), ofHolds(state), ofTasks(state), ofMaintenance(state)];
+  const sources =
+    size === 0 ? [] : [ofWaits, ofHolds, ofTasks, ofPools, ofMaintenance].map((of) => of(state));
   return Math.min(plansValidUntil, nextReorderAt(state, after), firstAfter(after, sources));
 }
 
@@ -95,6 +102,19 @@ function* ofTasks({ frameworks }: ClusterState): Generator<number> {
       const { endsBy, overrunAt } = deadline;
       yield* [endsBy - TIME_LIMIT_HORIZON_MS, endsBy + 1, overrunAt + 1, overrunAt + OVERRUN_MS];
     }
+}
+
+/** A gang's hold counts on the machines that a pool can still rent, and their number changes without an event. */
+function* ofPools(state: ClusterState): Generator<number> {
+  for (const pool of sizedPools(state)) {
+    const { backoff, missingSince, machines } = sizingOf(pool);
+    if (backoff !== undefined) yield backoff.until;
+    if (missingSince !== undefined) yield missingSince + (pool.settings.bootMs ?? MACHINE_BOOT_MS_DEFAULT);
+    for (const { since, unlistedAt } of machines) {
+      yield since + MACHINE_SETTLE_MS;
+      if (unlistedAt !== undefined) yield unlistedAt + MACHINE_UNLISTED_MS;
+    }
+  }
 }
 
 /** A window closes its agents earlier for a demand with a time limit or a lead time. */

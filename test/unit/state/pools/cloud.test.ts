@@ -4,10 +4,13 @@ import { poolInfo } from "../../../../src/explain/cluster/pools.ts";
 import { containerEntries } from "../../../../src/frameworks/docker/core/store-entries.ts";
 import type { CloudReport } from "../../../../src/kernel/agents/pools.ts";
 import { assert } from "../../../../src/kernel/assert.ts";
-import { asId, type LogIndex } from "../../../../src/kernel/ids.ts";
+import { asId, asWallMillis, type LogIndex } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
 import { ordersOf } from "../../../../src/state/pools/sizing/decide.ts";
 import { visibleState } from "../../../../src/state/read-filter.ts";
+import { decideSchedulingPass } from "../../../../src/state/scheduling/pass.ts";
+import { nextPlanTimeout } from "../../../../src/state/scheduling/queue-index/timeouts.ts";
+import { SearchSchedule } from "../../../../src/state/scheduling/schedule.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { machineInfo } from "../../../../src/testkit/pools/machine-info.ts";
 import { agentSpecOf } from "../../../../src/testkit/quick/cloud.ts";
@@ -460,4 +463,19 @@ test("a machine's reason names its volume, but only to those who see the whole s
   expect(scene.info().machines[0]?.reason).toMatch(/^it has a volume \(.*rows.*\)$/);
   const visible = visibleState(scene.cluster.state, null, { name: "kim", role: "member" });
   expect(poolInfo(visible, scene.pool(), visible.wall).machines[0]?.reason).toBe("it has a volume");
+});
+
+test("the queue plans a gang without a hold again when the backoff of the pool ends", async () => {
+  const scene = new Manual({ min: 1, max: 2 });
+  await scene.rent();
+  scene.job("train", { cpus: 8, instances: 2, gang: true });
+  const [name = ""] = await scene.order();
+  scene.report({ failed: [{ name, message: "Quota exceeded" }] });
+  const { until = 0 } = scene.pool().sizing?.backoff ?? {};
+  await scene.run(until - scene.cluster.now - 1_000);
+  const { state, now, clock } = scene.cluster;
+  const searches = new SearchSchedule();
+  decideSchedulingPass(state, { now, wall: asWallMillis(clock.wallMs()), searches });
+  expect(state.preemption.holds.size).toBe(0);
+  expect(nextPlanTimeout(state, searches)).toBe(until);
 });
