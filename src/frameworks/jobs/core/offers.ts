@@ -48,7 +48,9 @@ export function needsVolumes({ waiting }: JobsState): boolean {
 }
 
 export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
-  step.state.offerControl.onOffers(offers, step.nowMs);
+  // A grant bypasses the allocator. It uses up no sample and leaves no filter, so it needs no further REVIVE.
+  const ordinary = offers.filter(({ demand_id }) => demand_id === undefined);
+  step.state.offerControl.onOffers(ordinary, step.nowMs);
   const available = offers.map((offer): OfferPlan => {
     const remaining = openOffer(offer);
     return {
