@@ -46,7 +46,7 @@ function isUrgent(event: Event): boolean {
   return endsTask(event) || event.kind === "FrameworkRevived";
 }
 
-function endsTask(event: Event): boolean {
+export function endsTask(event: Event): boolean {
   return event.kind === "TaskStatusUpdated" && isTerminal(event.latestState);
 }
 

@@ -43,6 +43,7 @@ import type { AgentLossGuard } from "./agent-loss.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
 import { allocationGapMs, countOffers, passPauseMs } from "./allocation-triggers.ts";
 import { DiskOutageGate } from "./disk-outage.ts";
+import { type FollowUp, followUpOf, isNeeded } from "./follow-ups.ts";
 import { OwnDelay } from "./own-delay.ts";
 import { Pipeline } from "./pipeline.ts";
 
@@ -80,6 +81,8 @@ export class LeaderTerm {
   private readonly queue: QueueIndex = new QueueIndex();
   private readonly sizing: SizingSchedule = new SizingSchedule();
   private readonly samples: OfferSamples = new OfferSamples(() => this.queue.searches.review?.agents);
+  /** The steps that may not be taken early again before the next tick. */
+  private readonly followUps = new Set<FollowUp>();
   /** When the next preemption pass may start, on the monotonic clock. */
   private preemptAt = 0;
   private eventsAtPass = 0;
@@ -166,6 +169,7 @@ export class LeaderTerm {
       acceptsProposals,
       propose,
       onApplied: (event) => this.queue.onEvent(this.state(), event),
+      onDecided: (events) => this.followUp(events),
       onProposed: (_index, events) => this.onProposed(events),
       deliver,
       onFailure,
@@ -330,12 +334,32 @@ export class LeaderTerm {
   }
 
   private preempt(): void {
+    this.followUps.clear();
     const state = this.state();
     if (!hasPreemptionWork(state)) return;
     if (state.preemption.active.size > 0) this.submitInternal({ kind: "advance-preemptions" });
+    this.requestPass();
+  }
+
+  private followUp(events: readonly Event[]): void {
+    for (const event of events) {
+      const step = followUpOf(event);
+      if (step === null || this.followUps.has(step)) continue;
+      this.followUps.add(step);
+      if (!isNeeded(this.state(), step)) continue;
+      if (step === "pass") this.requestPass();
+      else this.submitInternal({ kind: "advance-preemptions" });
+    }
+  }
+
+  private requestPass(): void {
     const now = this.options.master.clock.monotonicMs();
-    const awaitsAgents = now - this.leadingSince < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
-    if (now >= this.preemptAt && !awaitsAgents && this.isPassDue()) this.submitInternal({ kind: "preempt" });
+    const isNewLeader = now - this.leadingSince < ELECTION_AGENT_WAIT_MS;
+    if (now < this.preemptAt || (isNewLeader && hasDisconnectedAgents(this.state()))) return;
+    if (!this.isPassDue()) return;
+    // No early pass follows that of a tick, so passes are no more frequent than ticks on average.
+    this.followUps.add("pass");
+    this.submitInternal({ kind: "preempt" });
   }
 
   private isPassDue(): boolean {

@@ -42,6 +42,8 @@ export interface PipelineOptions {
   propose(payload: Uint8Array): LogIndex | null;
   /** Called after each event is applied, which may be long before its entry is proposed. */
   onApplied?(event: Event): void;
+  /** Called after a command's events are applied. A command that it submits joins the same entry, if that has room. */
+  onDecided?(events: readonly Event[]): void;
   /** Called after each proposal, while the state reflects exactly that entry. */
   onProposed(index: LogIndex, events: readonly Event[]): void;
   deliver(effect: Effect): void;
@@ -205,6 +207,7 @@ export class Pipeline {
       events += result.events.length;
       bytes += needed;
       decided.push(result);
+      this.options.onDecided?.(result.events);
       if (continuation === undefined) continue;
       if (result.outcome.kind === "done")
         this.queue.unshift({ command: continuation, done: continuationCallback(next.done) });

@@ -50,6 +50,7 @@ async function measureTurnover(cluster: Cluster, meter: Meter, agents: number) {
     ends: events.filter((each) => each.kind === "TaskStatusUpdated" && each.latestState === "TASK_FINISHED")
       .length,
     victims: countOf(events, "TaskKillRequested"),
+    revives: countOf(events, "FrameworkRevived"),
     scans: decisions.length - local.length,
     passes: passes.length / launches,
     turns: sum(passes, "turns") / launches,
@@ -132,14 +133,27 @@ it("reads all agents only for a review or a new run", () => {
   expect(Math.max(small.scans, large.scans)).toBeLessThanOrEqual(BUSY_MS / REVIEW_INTERVAL_MS_MAX + 2);
 });
 
-// The allocator decides whether freed room goes to the queue or to another framework, which takes one cycle without an offer.
-// Each of a task's three status updates is an entry, and so are its acknowledgement, each store write and each step of the grant.
+// If a task ends just after a pass, its resources wait for the next tick. The allocator sees them first, and leaves them to the queue.
+it("rarely runs an allocation cycle that makes no offer", () => {
+  expect(Math.max(small.emptyCycles, large.emptyCycles)).toBeLessThanOrEqual(0.3);
+});
+
+it("asks for offers only for the new run, and not after each grant", () => {
+  expect([small.revives, large.revives]).toEqual([1, 1]);
+});
+
+// A turnover has ten entries. Each is a call that follows the commit of an earlier entry:
+//
+// - Three status updates, which Mesos frameworks expect. TASK_FINISHED shares its entry with the next grant and its offer.
+// - Their three acknowledgements. The agent sends no further update before it has one, and the last one completes the task.
+// - Three store writes, which precede the jobs' next call: the result, the launch, and the start, after which a lost task
+//   counts as an attempt.
+// - The ACCEPT, which also ends the grant.
 it.each([
-  ["passes", 4],
+  ["passes", 3],
   ["turns", 5],
   ["agentsRead", 20],
-  ["emptyCycles", 1.5],
-  ["entries", 16],
+  ["entries", 11],
 ] as const)("keeps the %s for each launch below %d, whatever the size of the cluster", (name, most) => {
   expect(Math.max(small[name], large[name])).toBeLessThanOrEqual(most);
   expect(large[name]).toBeLessThanOrEqual(NOISE * small[name]);
