@@ -184,10 +184,13 @@ function summaryOf(runs: readonly Run[]): Pick<Table, "targets" | "headlines"> {
   const smallest = current[0];
   const largest = current.at(-1);
   if (smallest === undefined || largest === undefined) return {};
+  const previousOf = (run: Run) => runs.find(({ isPrevious, agents }) => isPrevious && agents === run.agents);
   const compared = current.flatMap((run) => {
-    const previous = runs.find(({ isPrevious, agents }) => isPrevious && agents === run.agents);
+    const previous = previousOf(run);
     return previous === undefined ? [] : targetsAgainst(previous, run);
   });
+  const allBack = ROWS["Failover, all agents back"];
+  const before = previousOf(largest);
   const subject = `${largest.agents.toLocaleString("en")} emulated agents with the settings of \`tepui setup\``;
   const containers = ROWS.Containers(largest).value.toLocaleString("en");
   return {
@@ -195,7 +198,8 @@ function summaryOf(runs: readonly Run[]): Pick<Table, "targets" | "headlines"> {
     headlines: [
       {
         name: `${subject} and ${containers} containers: leader killed, until all agents are back`,
-        figure: ROWS["Failover, all agents back"](largest),
+        figure: allBack(largest),
+        ...(before && { peer: { name: `Tepui ${PREVIOUS_VERSION}`, value: allBack(before).value } }),
       },
     ],
   };

@@ -1,5 +1,5 @@
 // The costs of a whole control plane, in one form for Tepui and Kubernetes.
-import { cost, reference, type Table } from "../suite/table.ts";
+import { cost, type Headline, reference, type Table } from "../suite/table.ts";
 
 export interface Totals {
   readonly name: string;
@@ -16,9 +16,11 @@ export interface Usage {
   readonly cpuSeconds: number;
 }
 
+/** @param own of clusters with equal sizes, the current release comes last */
 export function totalsTable(own: readonly Totals[], peers: readonly Totals[]): Table {
   return {
     id: "scale-totals",
+    headlines: peers.slice(-1).flatMap((peer) => headlinesOf(own, peer)),
     columns: [
       "Control plane",
       "Instances",
@@ -30,6 +32,18 @@ export function totalsTable(own: readonly Totals[], peers: readonly Totals[]): T
     ],
     rows: [...own.map((each) => rowOf(each, cost)), ...peers.map((each) => rowOf(each, reference))],
   };
+}
+
+function headlinesOf(own: readonly Totals[], peer: Totals): readonly Headline[] {
+  const same = own.findLast(({ instances }) => instances === peer.instances);
+  if (same === undefined) return [];
+  return [
+    {
+      name: `Deployment of ${same.instances.toLocaleString("en")} instances on emulated machines, until all are healthy`,
+      figure: cost(same.deployment.seconds, "s"),
+      peer: { name: "Kubernetes 1.34", value: peer.deployment.seconds },
+    },
+  ];
 }
 
 /** The CPU seconds beyond those that the same time would have cost without any change. */
