@@ -55,9 +55,10 @@ if [ "$1" = master ]; then
   flags="$flags --no-parallel-scavenge"
   export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-1}"
   flags="$flags --external-memory-accounted-in-global-limit"
+  # A thousand requests that wait for their commit outlive a smaller young generation, and are then all promoted.
   case $NODE_OPTIONS in
   *semi[-_]space*) ;;
-  *) flags="$flags --max-semi-space-size=8" ;;
+  *) flags="$flags --max-semi-space-size=16" ;;
   esac
 fi
 # Enable the compile cache (Node detects changed modules). Only in a directory that the current user owns:

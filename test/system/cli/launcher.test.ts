@@ -58,7 +58,7 @@ async function master(program: readonly string[], env: NodeJS.ProcessEnv = {}) {
 test("a master runs in the launched process with its Node flags, and SIGUSR1 does not start the debugger", async () => {
   for (const program of [[launcher], [process.execPath, join(root, "src/cli/main.ts")]]) {
     const { words, code, other } = await master(program);
-    expect(words).toEqual(expect.arrayContaining([...MASTERS_FLAGS, "--max-semi-space-size=8"]));
+    expect(words).toEqual(expect.arrayContaining([...MASTERS_FLAGS, "--max-semi-space-size=16"]));
     expect(other).toEqual([]);
     expect(code).toBe(0);
   }
@@ -67,11 +67,11 @@ test("a master runs in the launched process with its Node flags, and SIGUSR1 doe
 test("the user's Node flags take precedence", async () => {
   const { words } = await master([launcher], {
     TEPUI_NODE_FLAGS: "--memory-reducer --max-old-space-size=3000",
-    NODE_OPTIONS: "--max-semi-space-size=16",
+    NODE_OPTIONS: "--max-semi-space-size=4",
   });
   expect(words.indexOf("--memory-reducer")).toBeGreaterThan(words.indexOf("--no-memory-reducer"));
   expect(words).toContain("--max-old-space-size=3000");
-  expect(words).not.toContain("--max-semi-space-size=8");
+  expect(words).not.toContain("--max-semi-space-size=16");
 }, 60_000);
 
 test("SIGUSR1 during agent startup never starts the debugger", async () => {
