@@ -13,6 +13,7 @@ const DOCUMENTED: readonly string[] = [
   // Tasks can share these objects, so the size depends on which tasks are the last 1,000. Their number is still checked.
   "master.frameworks.completedTasks.resources",
   "master.goneAgents",
+  "master.preemption.statements.unusedGrants",
   "master.weights",
 ];
 /** Ids and counters gain digits. */
