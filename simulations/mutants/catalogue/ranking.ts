@@ -21,9 +21,9 @@ export const RANKING_MUTANTS: readonly Mutant[] = [
       new: "...(demands && (demands.some((each) => each.resources.disk) ? { agents_per_zone: 5 } : { requests: toRequests(demands, rest.role) })),",
     },
     {
-      file: "src/frameworks/services/core/spread/spread-offers.ts",
-      old: "const end = found.length + total;",
-      new: "const end = found.length + total; this.#unread = 12;",
+      file: "src/frameworks/services/core/spread/absent-agents.ts",
+      old: "zone.filter(isAbsent)",
+      new: "zone.take(12).filter(isAbsent)",
     },
   ),
 ];

@@ -14,7 +14,6 @@ import { agentOfPlace } from "../../../shared/placement/place.ts";
 import { instanceCountOf, isResident } from "../../core/run-spec.ts";
 import { RELEASE_LABEL } from "../../core/settings/labels.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
-import { ownHistoryOf } from "../../core/state/own-history.ts";
 import { overlapsOf, writerOf, writersAmong } from "../../definitions/writers.ts";
 import type { DesiredState, RunSpec, ServicesState } from "../../model.ts";
 import { changedSpecs } from "./canaries.ts";
@@ -50,7 +49,9 @@ export function checkWriters(
 
 /** Oldest first. Those of a deleted service with the same id do not count. */
 function earlierVersionsOf({ versions }: Context["state"], current: RunSpec | undefined): readonly RunSpec[] {
-  return current === undefined ? [] : [...ownHistoryOf(versions, current), current];
+  if (current === undefined) return [];
+  const history = [...(versions.get(current.definition.id)?.values() ?? [])];
+  return [...history.slice(history.findLastIndex(({ deletedAt }) => deletedAt !== undefined) + 1), current];
 }
 
 function ownError(spec: RunSpec, earlier: readonly RunSpec[]): string | undefined {
