@@ -2,7 +2,6 @@
 import { readFileSync } from "node:fs";
 import { issueCertificate } from "../../src/http/ca.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
-import { maxOf } from "../../src/kernel/lists.ts";
 import { startFleet } from "../fleet/agents.ts";
 import { now } from "../fleet/progress.ts";
 import { ScaleAgent } from "./agent.ts";
@@ -83,16 +82,6 @@ const functions = {
     bytes: dialers.reduce((sum, { counts }) => sum + counts.bytes, 0),
     networkBytes: dialers.reduce((sum, { counts }) => sum + counts.networkBytes, 0),
   }),
-  /** The most instances of a service that the loss of one agent would take. */
-  mostOnOneAgent: () =>
-    maxOf(
-      agents.flatMap(({ containers }) =>
-        [...Map.groupBy(containers.values(), ({ workload }) => workload.name).values()].map(
-          ({ length }) => length,
-        ),
-      ),
-      0,
-    ),
   registrationTimes: () => agents.map(({ registeredAt }) => registeredAt),
   networkBytes: () => agents.map(({ dialer }) => dialer.counts.networkBytes),
   runningAt: (path: string) => runningAt.get(path),

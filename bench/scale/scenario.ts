@@ -66,7 +66,8 @@ export class Scenario {
       const token = await this.#cluster.createToken(`kim --namespace ${PROBE_NAMESPACE} --role developer`);
       await phases.run("network", () => this.#joinNetwork());
       await phases.run("queue", () => this.#fillQueue());
-      const deployment = await phases.runCounted("deployment", () => this.#deploy());
+      await phases.runCounted("deployment", () => this.#deploy());
+      const spread = await phases.run("spread", () => this.#readSpread());
       await phases.run("warm-up", () => sleep(WARM_UP_SHARE * this.#windowMs));
       await phases.runCounted("steady state", () => sleep(this.#windowMs));
       const update = await phases.runCounted("rolling update", () => this.#update());
@@ -86,7 +87,7 @@ export class Scenario {
       return {
         agents: this.#agents,
         tlsAlone,
-        deployment,
+        spread,
         update,
         probes,
         oneEnd,
@@ -186,14 +187,22 @@ export class Scenario {
     await this.#cluster.fleet.call("letBatchTasksFinish", isMoving);
   }
 
-  async #deploy() {
+  async #deploy(): Promise<void> {
     const services = servicesOf(this.#agents);
     this.#instances = instancesOf(services);
     await inBatches(services, (service) =>
       this.#retry(() => this.#cluster.servicesApi("PUT", `/v2/apps${service.id}?force=true`, appOf(service))),
     );
     await this.#untilDeployed();
-    return { mostOnOneAgent: await this.#cluster.fleet.call("mostOnOneAgent") };
+  }
+
+  /** The most instances of a service that the loss of one agent would take. */
+  async #readSpread() {
+    const { tasks }: { tasks: { appId: string; slaveId: string }[] } = JSON.parse(
+      await this.#cluster.servicesApi("GET", "/v2/tasks"),
+    );
+    const stacks = Map.groupBy(tasks, ({ appId, slaveId }) => `${appId} ${slaveId}`);
+    return { mostOnOneAgent: stacks.values().reduce((most, { length }) => Math.max(most, length), 0) };
   }
 
   async #update() {
@@ -287,7 +296,7 @@ export class Scenario {
     await this.#untilFleet(({ healthy }) => healthy > left.healthy);
     const firstHealthySeconds = (now() - lostAt) / 1_000;
     await this.#untilFleet(({ healthy }) => healthy >= this.#instances);
-    return { firstHealthySeconds, mostOnOneAgent: await fleet.call("mostOnOneAgent") };
+    return { firstHealthySeconds };
   }
 
   /** Checks that every ingredient took part. */

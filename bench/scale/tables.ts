@@ -58,7 +58,7 @@ const ROWS = {
   Containers: ({ agents }) => reference(agents * CONTAINERS_PER_AGENT),
   "Deployment, until all instances are healthy": (run) => cost(phase(run, "deployment").seconds, "s"),
   "Deployment, sent to all agents": (run) => cost(phase(run, "deployment").sentBytes / 1e6, "MB"),
-  "Deployment, most instances of a service on one agent": ({ deployment }) => cost(deployment.mostOnOneAgent),
+  "Deployment, most instances of a service on one agent": ({ spread }) => cost(spread.mostOnOneAgent),
   "Steady state, the leader's share of a core": (run) => shareOfCore(run, "steady state"),
   "Rolling update, instances": ({ update }) => reference(update.instances),
   "Rolling update, duration": ({ update }) => cost(update.secondsEach, "s"),
@@ -80,7 +80,6 @@ const ROWS = {
   "Loss of a zone, until the first replacement is healthy": ({ zone }) => cost(zone.firstHealthySeconds, "s"),
   "Loss of a zone, until all replacements are healthy": (run) =>
     cost(phase(run, "loss of a zone").seconds, "s"),
-  "Loss of a zone, most instances of a service on one agent": ({ zone }) => cost(zone.mostOnOneAgent),
   "The leader's peak memory": ({ costs }) =>
     cost(
       costs.values().reduce((most, { peakMb }) => Math.max(most, peakMb.leader ?? 0), 0),
