@@ -6,3 +6,6 @@ export const TABLE_READ_BYTES = 1_024;
 export const TABLE_SLICE_MS = 5;
 /** The kernel can skip a row if the table changes between two reads. */
 export const TABLE_PASSES_MAX = 3;
+/** While connections keep arriving, a pass is followed by a pause of this multiple of its duration, up to this time. */
+export const TABLE_PAUSE_FACTOR = 4;
+export const TABLE_PAUSE_MS_MAX = 100;

@@ -3,10 +3,16 @@
 // disk can occupy the thread pool.
 import { closeSync, openSync, readSync } from "node:fs";
 import { isIPv4, type Socket } from "node:net";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
-import { TABLE_PASSES_MAX, TABLE_READ_BYTES, TABLE_SLICE_MS } from "./limits.ts";
+import {
+  TABLE_PASSES_MAX,
+  TABLE_PAUSE_FACTOR,
+  TABLE_PAUSE_MS_MAX,
+  TABLE_READ_BYTES,
+  TABLE_SLICE_MS,
+} from "./limits.ts";
 
 /** A uid, or why it is unknown. */
 export type PeerUser = Result<number, string>;
@@ -51,14 +57,19 @@ export class PeerUsers {
 
   async #searchAll(): Promise<void> {
     this.#isSearching = true;
+    await nextTurn();
     while (this.#waiting.length > 0) {
-      await nextTurn();
       const batch = new Set(this.#waiting.splice(0));
+      const startMs = performance.now();
       const failure = await this.#pass(batch).catch(errorMessage);
       for (const search of batch) {
         if (failure === undefined && ++search.passes < TABLE_PASSES_MAX) this.#waiting.push(search);
         else search.resolve(err(failure ?? `${this.#directory}/tcp does not list the client's socket`));
       }
+      const pauseMs = TABLE_PAUSE_FACTOR * (performance.now() - startMs);
+      await nextTurn();
+      // Node accepts one connection per turn, so without a pause each connection of a burst would get a pass of its own.
+      if (this.#waiting.length > 0) await sleep(Math.min(pauseMs, TABLE_PAUSE_MS_MAX));
     }
     this.#isSearching = false;
   }

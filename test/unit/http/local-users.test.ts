@@ -6,6 +6,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import {
   toAgentAccessConfig,
@@ -55,6 +56,18 @@ test.each([
 test("many connections at once all get their user", async () => {
   const [pairs, users] = [await Promise.all(Array.from({ length: 200 }, () => pair())), new PeerUsers()];
   expect(await Promise.all(pairs.map(({ accepted }) => users.find(accepted)))).toEqual(pairs.map(() => OWN));
+});
+
+test("connections that arrive in consecutive turns share their passes", async () => {
+  const pairs = await Promise.all(Array.from({ length: 100 }, () => pair()));
+  const [users, turns] = [new PeerUsers(), new Set<number>()];
+  const found: Promise<unknown>[] = [];
+  for (const { accepted } of pairs) {
+    found.push(users.find(accepted).then(() => turns.add(found.length)));
+    await setImmediate();
+  }
+  await Promise.all(found);
+  expect(turns.size).toBeLessThan(pairs.length / 2);
 });
 
 test("a client that has closed its socket is nobody, and one that has only finished sending keeps its user", async () => {
