@@ -88,8 +88,8 @@ export interface Core {
   readonly autoscalers: Map<PathId, Autoscaler>;
   readonly skips: Map<PathId, Skips>;
   readonly agents: KnownAgents;
-  /** Queued run specs that have left instances for agents without an offer, and how many of those stop waiting at `untilMs`. */
-  readonly spreadWaits: Map<PathId, { readonly untilMs: number; readonly instances: number }>;
+  /** Queued run specs that have left instances for agents without an offer, and how many of those stop waiting next. */
+  readonly spreadWaits: Map<PathId, { readonly sinceMs: number; readonly instances: number }>;
   /** The ids of the instances that a rebalance moves, by run spec. */
   readonly moves: Map<PathId, { readonly ids: Set<string>; readonly progressAt: number }>;
   /** The current versions of run specs that run one instance on every agent. */

@@ -408,6 +408,7 @@ function tryPlace(core: Core, instance: Instance, peers: Peers, plan: OfferPlan)
   }
   if (!plan.budget.add(placement.operations)) return "full";
   tally.recordUsed(core.wallMs);
+  core.agents.onLaunch(plan.place.agentId, core.nowMs);
   core.queuedRoles.onServed(plan.role, instance.specId);
   const launched = launch(core, next, placement, plan);
   plan.volumes.claim(spec, launched);

@@ -20,6 +20,8 @@ export class KnownAgents {
   readonly #byZone = new Map<string, Map<string, KnownAgent>>();
   /** Until when an agent is not awaited, because its offer did not come. */
   readonly #silentUntil = new Map<string, number>();
+  /** When an instance was last launched on each agent. */
+  readonly #launchedAt = new Map<string, number>();
   /** When each agent of a pool was first seen. */
   readonly #inPools = new Map<string, { readonly agent: KnownAgent; readonly sinceMs: number }>();
   /** From the latest offers: the names for which no pool can get a machine, or null if there is no pool. */
@@ -36,6 +38,7 @@ export class KnownAgents {
     for (const agent of agents) this.#set(agent, nowMs);
     for (const [id, { agent }] of this.#inPools)
       if (this.roomOf(agent.place) === undefined) this.#inPools.delete(id);
+    for (const id of this.#launchedAt.keys()) if (this.find(id) === undefined) this.#launchedAt.delete(id);
     for (const [id, untilMs] of this.#silentUntil) if (untilMs <= nowMs) this.#silentUntil.delete(id);
   }
 
@@ -76,6 +79,14 @@ export class KnownAgents {
 
   delete(place: Place): void {
     this.#byZone.get(zoneOf(place))?.delete(place.agentId);
+  }
+
+  onLaunch(agentId: string, nowMs: number): void {
+    this.#launchedAt.set(agentId, nowMs);
+  }
+
+  hasLaunchedAfter(agentId: string, ms: number): boolean {
+    return (this.#launchedAt.get(agentId) ?? ms) > ms;
   }
 
   markSilent(agentId: string, untilMs: number): void {

@@ -175,17 +175,20 @@ export class SpreadOffers {
 
   /**
    * Returns how many of the queued instances stop waiting. A slow master looks like a silent agent, so the wait starts again with
-   * each launch, and then ends for only a few instances. Their number doubles with each further wait.
+   * each launch, and then ends for only a few instances. Their number doubles with each further wait. It also starts again if
+   * other services launch on the awaited agents, because the allocator serves the role with the largest share last.
    */
   #wait({ definition: { id } }: RunSpec, count: number, plan: Plan | undefined): number {
     const { agents, spreadWaits, nowMs } = this.#core;
-    const wait = plan?.hasLaunched ? undefined : spreadWaits.get(id);
-    if (wait !== undefined && nowMs < wait.untilMs) return 0;
+    const last = plan?.hasLaunched ? undefined : spreadWaits.get(id);
+    if (last !== undefined && nowMs < last.sinceMs + SPREAD_WAIT_MS) return 0;
+    const isBusy = last && plan?.awaited.values().some((each) => agents.hasLaunchedAfter(each, last.sinceMs));
+    const wait = isBusy ? undefined : last;
     const overdue = Math.min(count, wait?.instances ?? 0);
     // An agent that did not come is not awaited again soon, or each step of a rolling update would wait for it.
     if (overdue === count)
       for (const each of plan?.awaited ?? []) agents.markSilent(each, nowMs + SILENT_AGENT_MS);
-    else spreadWaits.set(id, { untilMs: nowMs + SPREAD_WAIT_MS, instances: 2 * (wait?.instances ?? 1) });
+    else spreadWaits.set(id, { sinceMs: nowMs, instances: 2 * (wait?.instances ?? 1) });
     return overdue;
   }
 }

@@ -72,6 +72,8 @@ function scripted(agents: Input) {
   };
 }
 
+const ON_B: AppDefinition["constraints"] = [["hostname", "IS", "host-b"]];
+
 describe("offers that arrive one at a time", () => {
   test("each get their share", () => {
     const { deploy, offer } = scripted(listing(["a", "b", "c"]));
@@ -119,6 +121,24 @@ describe("offers that arrive one at a time", () => {
       return offer(["a0"]).split(" ").length;
     });
     expect(counts).toEqual([1, 1, 3, 3, 7, 7, 15, 15, 20]);
+  });
+
+  test("get no more than their share while other services launch on the awaited agent", () => {
+    const { core, offer } = scripted(listing(["a", "b"]));
+    const queuedAfter = (others: number) => {
+      const specs = new Map([
+        ["/web", app({ id: "/web", cpus: 0.01, instances: 20 })],
+        ["/db", app({ id: "/db", cpus: 0.01, instances: others, role: "other", constraints: ON_B })],
+      ]);
+      changeDesiredState(core, (desired) => ({ ...desired, specs }), { force: true });
+      finishStep(core);
+      core.nowMs += SPREAD_WAIT_MS / 2;
+      offer([], ["b"]);
+      core.nowMs += SPREAD_WAIT_MS / 2;
+      offer(["a"]);
+      return core.launchQueue.get("/web")?.size;
+    };
+    expect([1, 2, 3, 3].map(queuedAfter)).toEqual([10, 10, 10, 8]);
   });
 
   test("get no more than their share if earlier services have used up the search for other agents", () => {
