@@ -37,3 +37,5 @@ export const CONNECTION_PAIR_MS = 5_000;
 export const LISTEN_BACKLOG = 4_096;
 /** The longest time for which new connections delay a step of a master's other work. Milliseconds. */
 export const ACCEPT_BURST_MS_MAX = 200;
+/** That time ends no burst before this many turns of the event loop. */
+export const ACCEPT_BURST_TURNS_MIN = 16;

@@ -5,7 +5,7 @@ import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { yieldingClock } from "../../../../src/host/node/yielding-clock.ts";
 import { AcceptBursts } from "../../../../src/http/connections/accept-bursts.ts";
-import { ACCEPT_BURST_MS_MAX } from "../../../../src/http/connections/limits.ts";
+import { ACCEPT_BURST_MS_MAX, ACCEPT_BURST_TURNS_MIN } from "../../../../src/http/connections/limits.ts";
 import { createHttpServer } from "../../../../src/http/server.ts";
 
 test("a hundred connections wait for only a few steps", async () => {
@@ -51,6 +51,19 @@ test("steps that each outlast a burst do not limit the master to one connection 
     await setImmediate();
   }
   expect(steps).toBe(1);
+});
+
+test("turns whose input outlasts a burst do not limit the master to two connections per step", async () => {
+  let [now, steps] = [0, 0];
+  const bursts = new AcceptBursts(() => now);
+  const step = () => ++steps < 50 && bursts.defer(step);
+  bursts.defer(step);
+  for (let accepted = 0; accepted < 3 * ACCEPT_BURST_TURNS_MIN; accepted++) {
+    bursts.onAccept();
+    now += 2 * ACCEPT_BURST_MS_MAX;
+    await setImmediate();
+  }
+  expect(steps).toBeOneOf([3, 4]);
 });
 
 test("a canceled action does not run", async () => {
