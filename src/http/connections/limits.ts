@@ -35,7 +35,7 @@ export const CONNECTION_PAIR_MS = 5_000;
  * drops connection attempts after a failover, and each drop costs the client at least a second.
  */
 export const LISTEN_BACKLOG = 4_096;
-/** The longest time for which new connections delay a step of a master's other work. Milliseconds. */
+/** New connections delay a step of a master's other work for this long, or for the turns below. Milliseconds. */
 export const ACCEPT_BURST_MS_MAX = 200;
 /** That time ends no burst before this many turns of the event loop. */
 export const ACCEPT_BURST_TURNS_MIN = 16;
